@@ -1,5 +1,7 @@
 import { run } from './child-process.js';
+import { installMissing } from './debian-packages.js';
 import { namespaceOf } from './network.js';
+import { reportToStderr } from './report.js';
 
 /** Silently drops all connections to a port of the host. */
 export async function closePort(host: string, port: number): Promise<void> {
@@ -34,5 +36,10 @@ export async function openPorts(host: string): Promise<void> {
   await iptables(host, '-F', 'INPUT');
 }
 
-const iptables = (host: string, ...argv: readonly string[]): Promise<string> =>
-  run(['ip', 'netns', 'exec', namespaceOf(host), 'iptables', ...argv]);
+let installed: Promise<void> | undefined;
+
+async function iptables(host: string, ...argv: readonly string[]): Promise<void> {
+  installed ??= installMissing(['iptables'], reportToStderr);
+  await installed;
+  await run(['ip', 'netns', 'exec', namespaceOf(host), 'iptables', ...argv]);
+}

@@ -4,7 +4,6 @@ import { openCluster } from '../../../src/cluster/open.js';
 import { readConfig } from '../../../src/config/config-file.js';
 import { resolveSettings } from '../../../src/config/settings.js';
 import { collectFacts } from '../../../src/diagnosis/collect-facts.js';
-import { installMissing } from '../../lab/debian-packages.js';
 import { openPorts, rejectBetween } from '../../lab/firewall.js';
 import type { Lab } from '../../lab/lab.js';
 import type { LabHost } from '../../lab/lab-host.js';
@@ -33,7 +32,6 @@ export function incidentScene(lab: () => Lab) {
   const hosts = () => lab().hosts as readonly [LabHost, LabHost, LabHost];
   const brokerAt = ({ address }: LabHost) => ({ address, username: lab().username, password: lab().password });
   beforeAll(async () => {
-    await installMissing(['iptables'], reportToStderr);
     operator = new Operator(lab(), { hosts: hosts() });
     const views = await Promise.all(hosts().map((host) => nodesAt(host).catch(() => [])));
     if (views.every((view) => view.filter(({ running }) => running).length === 3)) return;
