@@ -62,6 +62,7 @@ export const sweepFiles = [
   'hosts/message-files-faults.test.ts',
   'hosts/migrate-queues-crash.test.ts',
   'hosts/migrate-queues-scale.test.ts',
+  'hosts/mirrors-without-statistics.test.ts',
   'hosts/moved-messages.test.ts',
   'hosts/plugin-clients.test.ts',
   'hosts/prometheus-alerts.test.ts',

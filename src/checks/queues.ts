@@ -90,6 +90,8 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
   const mirrors: MirroredQueue[] = [];
   const unmirrored: MirroredQueue[] = [];
   const canMirror = member.view.filter(({ running }) => running).length > 1;
+  // With these settings, a queue keeps listing mirrors that are gone (3.13.7).
+  const listsOldMirrors = member.overview.disable_stats === true && member.overview.enable_queue_totals === true;
   const expiring: Queue[] = [];
   const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
   const unknown: Record<QueueCheck, string[]> = {
@@ -111,9 +113,9 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
     };
     if (isLeaderless(queue)) leaderless.push(queue);
     else if (queue.state === undefined || isStreamWithoutPlacement(queue)) unknown.leaders.push(name);
-    if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
+    if (!hasStatistics && hasUnknownMirrors(queue, listsOldMirrors)) unknown.mirrors.push(name);
+    else if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
     else if (canMirror && lacksMirrors(queue)) unmirrored.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
-    else if (!hasStatistics && mayHaveUnlistedMirrors(queue)) unknown.mirrors.push(name);
     const lease = leaseOf(queue);
     if (lease === 'runs out') expiring.push(queue);
     else if (lease === 'unknown') unknown.leases.push(name);
@@ -139,8 +141,15 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
 }
 
 /** Only a policy adds mirrors. A queue that reports no count has not reported its policy either. */
-const mayHaveUnlistedMirrors = ({ type, policy, messages, slave_nodes: mirrors }: Queue): boolean =>
-  type === 'classic' && !Array.isArray(mirrors) && (Boolean(policy) || messages === undefined);
+function hasUnknownMirrors(
+  { type, policy, messages, exclusive, slave_nodes: mirrors }: Queue,
+  areOld: boolean,
+): boolean {
+  if (type !== 'classic' || exclusive) return false;
+  // The list lacks the policy's definition, which tells whether an empty list is a fault.
+  if (Array.isArray(mirrors)) return areOld || mirrors.length === 0;
+  return Boolean(policy) || messages === undefined;
+}
 
 /** With `management.enable_queue_totals`, the list never names the node of a stream. */
 const isStreamWithoutPlacement = ({ type, state, leader, node }: Queue): boolean =>

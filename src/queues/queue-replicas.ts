@@ -26,6 +26,30 @@ export async function withLiveReplicas(
   });
 }
 
+/**
+ * Replaces the synchronised mirrors of the queues on `home` with those that the node tool finds now. With
+ * `management.enable_queue_totals`, HTTP keeps listing mirrors that are gone (3.13.7). Throws like `askQueues`.
+ */
+export async function withLiveMirrors(
+  node: ToolNode,
+  queues: readonly Queue[],
+  home: string,
+): Promise<readonly Queue[]> {
+  const isSelected = (queue: Queue) => queue.node === home && Array.isArray(queue.synchronised_slave_nodes);
+  if (!queues.some(isSelected)) return queues;
+  const answers = await askQueues(node, queues.filter(isSelected), mirrorQuestion);
+  return queues.map((queue) => {
+    if (!isSelected(queue)) return queue;
+    // A queue that gives no answer may be down, so no mirror counts.
+    const [leader = home, ...mirrors] = answers(queue) ?? [];
+    return { ...queue, node: leader, synchronised_slave_nodes: mirrors };
+  });
+}
+
+const mirrorQuestion = `fun(Q) ->
+  lists:join(" ", [atom_to_list(node(P)) || P <- [amqqueue:get_pid(Q) | amqqueue:get_sync_slave_pids(Q)]])
+end`;
+
 /** Before 3.13, HTTP reports the replicas of a stream only in its statistics. */
 export const lacksReplicas = (queue: Queue): boolean =>
   hasReplicas(queue) && !(Array.isArray(queue.members) && Array.isArray(queue.online));

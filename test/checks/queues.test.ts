@@ -155,3 +155,9 @@ test('checks the mirrors that a queue lists without statistics', async () => {
   const mirrored = queue('ha', { policy: 'ha', slave_nodes: ['b'], synchronised_slave_nodes: ['b'] });
   expect((await healthOf([{ version: '3.13.7', answers: { 'GET queues': [mirrored] } }])).passed).toContain('mirrors');
 });
+
+test('does not pass an empty list of mirrors without statistics', async () => {
+  const alone = queue('ha', { policy: 'ha', slave_nodes: [], synchronised_slave_nodes: [] });
+  const { notChecked } = await healthOf([{ version: '3.13.7', answers: { 'GET queues': [alone] } }]);
+  expect(notChecked.map(({ check }) => check)).toContain('mirrors');
+});

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countMessages } from '../../src/queues/message-counts.js';
-import { withLiveReplicas } from '../../src/queues/queue-replicas.js';
+import { withLiveMirrors, withLiveReplicas } from '../../src/queues/queue-replicas.js';
 import { api } from '../checks/preflight/surveys.js';
 
 const queue = (type: string, more = {}) => ({ vhost: '/', name: type, type, state: 'running', messages: 0, ...more });
@@ -44,4 +44,11 @@ test('a queue that does not report its replicas is an error, not a queue without
   await expect(withLiveReplicas(toolSaying('queues_asked\n'), [queue('stream')], () => true)).rejects.toThrow(
     /replicas of stream/,
   );
+});
+
+test('no mirror counts for a queue that does not report its mirrors', async () => {
+  const listed = queue('classic', { node: 'rabbit@mq2', synchronised_slave_nodes: ['rabbit@mq1'] });
+  expect(await withLiveMirrors(toolSaying('queues_asked\n'), [listed], 'rabbit@mq2')).toEqual([
+    { ...listed, synchronised_slave_nodes: [] },
+  ]);
 });

@@ -41,6 +41,13 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'mixed' }, 'clients of 4.2.5 while
     },
   );
 
+  test('the --url of the upgraded node closes connections of both versions, as an error advises', async () => {
+    for (const host of [home, upgraded]) (await connect(target(host))).on('error', () => {});
+    await until('both connections', async () => (await list('connections')).length === 2);
+    await typeLine(lab(), `rabbitctl --url http://${upgraded.address}:15672 close_all_connections bye --yes`);
+    await expect.poll(() => list('connections'), { timeout: 120_000, interval: 500 }).toEqual([]);
+  });
+
   /** Consumes from a non-durable queue on `home`, and ignores a cancel. */
   async function startConsumer(queue: string) {
     const declaring = await connect(target(home));

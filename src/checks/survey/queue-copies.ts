@@ -1,6 +1,6 @@
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { lacksReplicas, withLiveReplicas } from '../../queues/queue-replicas.js';
+import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { runsWith } from '../node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
 
@@ -32,7 +32,8 @@ export async function listLiveCopiesOn(
   via: QueryableMember,
   listed?: readonly Queue[],
 ): Promise<readonly QueueCopies[]> {
-  const queues = listed ?? (await listQueueRecords(via.node.api, undefined, columns));
+  const records = listed ?? (await listQueueRecords(via.node.api, undefined, columns));
+  const queues = await withLiveMirrors(via.node, records, node);
   const copies = await readCopies(via, queues, ({ members }) => members?.includes(node) === true);
   return copies.filter(({ members }) => members.includes(node));
 }
