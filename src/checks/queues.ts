@@ -141,13 +141,11 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
 }
 
 /** Only a policy adds mirrors. A queue that reports no count has not reported its policy either. */
-function hasUnknownMirrors(
-  { type, policy, messages, exclusive, slave_nodes: mirrors }: Queue,
-  areOld: boolean,
-): boolean {
+function hasUnknownMirrors(queue: Queue, areOld: boolean): boolean {
+  const { type, policy, messages, exclusive, slave_nodes: mirrors, effective_policy_definition: definition } = queue;
   if (type !== 'classic' || exclusive) return false;
-  // The list lacks the policy's definition, which tells whether an empty list is a fault.
-  if (Array.isArray(mirrors)) return areOld || mirrors.length === 0;
+  // Only the policy's definition tells whether an empty list is a fault.
+  if (Array.isArray(mirrors)) return areOld || (mirrors.length === 0 && definition === undefined);
   return Boolean(policy) || messages === undefined;
 }
 

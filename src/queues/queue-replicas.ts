@@ -18,7 +18,7 @@ export async function withLiveReplicas(
   const answers = await askQueues(node, [...selected], replicaQuestion);
   return queues.map((queue) => {
     if (!selected.has(queue)) return queue;
-    const [members, online] = answers(queue)?.map((word) => word.slice(1, -1).split(',').filter(Boolean)) ?? [];
+    const [members, online] = answers(queue)?.map(nodesIn) ?? [];
     if (members !== undefined && online !== undefined) return { ...queue, members, online };
     throw new CheckFailed(`${node.name} does not report the replicas of ${queue.name} in vhost "${queue.vhost}"`, {
       hint: 'The queue may just have been deleted. Try again.',
@@ -27,28 +27,28 @@ export async function withLiveReplicas(
 }
 
 /**
- * Replaces the synchronised mirrors of the queues on `home` with those that the node tool finds now. With
- * `management.enable_queue_totals`, HTTP keeps listing mirrors that are gone (3.13.7). Throws like `askQueues`.
+ * Replaces the leader and mirrors of the selected mirrored queues with what the node tool finds now. With
+ * `management.enable_queue_totals`, HTTP misses that a mirror has ended or caught up (3.13.7). Throws like `askQueues`.
  */
 export async function withLiveMirrors(
   node: ToolNode,
   queues: readonly Queue[],
-  home: string,
+  isSelected: (queue: Queue) => boolean,
 ): Promise<readonly Queue[]> {
-  const isSelected = (queue: Queue) => queue.node === home && Array.isArray(queue.synchronised_slave_nodes);
-  if (!queues.some(isSelected)) return queues;
-  const answers = await askQueues(node, queues.filter(isSelected), mirrorQuestion);
+  const selected = new Set(queues.filter((queue) => listsMirrors(queue) && isSelected(queue)));
+  if (selected.size === 0) return queues;
+  const answers = await askQueues(node, [...selected], mirrorQuestion);
   return queues.map((queue) => {
-    if (!isSelected(queue)) return queue;
+    if (!selected.has(queue)) return queue;
     // A queue that gives no answer may be down, so no mirror counts.
-    const [leader = home, ...mirrors] = answers(queue) ?? [];
-    return { ...queue, node: leader, synchronised_slave_nodes: mirrors };
+    const [[leader] = [], all = [], synchronised = []] = answers(queue)?.map(nodesIn) ?? [];
+    return { ...queue, ...(leader && { node: leader }), slave_nodes: all, synchronised_slave_nodes: synchronised };
   });
 }
 
-const mirrorQuestion = `fun(Q) ->
-  lists:join(" ", [atom_to_list(node(P)) || P <- [amqqueue:get_pid(Q) | amqqueue:get_sync_slave_pids(Q)]])
-end`;
+export const listsMirrors = (queue: Queue): boolean => Array.isArray(queue.synchronised_slave_nodes);
+
+const nodesIn = (list: string): string[] => list.slice(1, -1).split(',').filter(Boolean);
 
 /** Before 3.13, HTTP reports the replicas of a stream only in its statistics. */
 export const lacksReplicas = (queue: Queue): boolean =>
@@ -71,4 +71,9 @@ const replicaQuestion = `fun(Q) ->
   [{online, Reported}] = try Type:info(Q, [online]) catch _:_ -> [{online, []}] end,
   Online = [N || N <- Reported, lists:member(N, [node() | nodes()])],
   lists:join(" ", [["[", lists:join(",", [atom_to_list(N) || N <- Nodes]), "]"] || Nodes <- [Members, Online]])
+end`;
+
+const mirrorQuestion = `fun(Q) ->
+  Lists = [[amqqueue:get_pid(Q)], amqqueue:get_slave_pids(Q), amqqueue:get_sync_slave_pids(Q)],
+  lists:join(" ", [["[", lists:join(",", [atom_to_list(node(P)) || P <- Pids]), "]"] || Pids <- Lists])
 end`;

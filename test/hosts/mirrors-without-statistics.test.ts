@@ -37,6 +37,10 @@ for (const suite of ['bookworm', '3.13'])
       expect((await operator.run('remove-node', 'plan', second.node)).stdout).toMatch(/would be lost: orders/);
     });
 
+    test('needs a change of its policy, as the plan of a restart says', async () => {
+      expect((await operator.run('restart-node', 'plan', second.node)).stdout).toContain('adds missing mirrors');
+    });
+
     test('keeps the message through the removal of the other node once it is back and synchronised', async () => {
       await run('update_policy ha --set ha-promote-on-shutdown=when-synced --yes');
       await awaitMirror('slave_pids');

@@ -48,7 +48,7 @@ test('a queue that does not report its replicas is an error, not a queue without
 
 test('no mirror counts for a queue that does not report its mirrors', async () => {
   const listed = queue('classic', { node: 'rabbit@mq2', synchronised_slave_nodes: ['rabbit@mq1'] });
-  expect(await withLiveMirrors(toolSaying('queues_asked\n'), [listed], 'rabbit@mq2')).toEqual([
-    { ...listed, synchronised_slave_nodes: [] },
+  expect(await withLiveMirrors(toolSaying('queues_asked\n'), [listed], () => true)).toEqual([
+    { ...listed, slave_nodes: [], synchronised_slave_nodes: [] },
   ]);
 });

@@ -33,7 +33,7 @@ export async function listLiveCopiesOn(
   listed?: readonly Queue[],
 ): Promise<readonly QueueCopies[]> {
   const records = listed ?? (await listQueueRecords(via.node.api, undefined, columns));
-  const queues = await withLiveMirrors(via.node, records, node);
+  const queues = await withLiveMirrors(via.node, records, (queue) => queue.node === node);
   const copies = await readCopies(via, queues, ({ members }) => members?.includes(node) === true);
   return copies.filter(({ members }) => members.includes(node));
 }

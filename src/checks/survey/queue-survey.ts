@@ -1,10 +1,11 @@
 import type { ManagementApi } from '../../api/management-api.js';
+import { getOverview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CliError, NotPermitted } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { lacksReplicas, withLiveReplicas } from '../../queues/queue-replicas.js';
+import { lacksReplicas, listsMirrors, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { hiddenVhosts, hiddenVhostsReason } from '../missing-data.js';
 import { queueKey } from './queue-copies.js';
 
@@ -14,7 +15,9 @@ import { queueKey } from './queue-copies.js';
  */
 export async function surveyQueues(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly Queue[]> {
   const [queues] = await Promise.all([listQueuesWithPolicies(api, columns), requireAllVhosts(api)]);
-  return withMirroredCounts(api, await withAllReplicas(queues, members));
+  const hasOldMirrors =
+    queues.some(listsMirrors) && (await getOverview(api, ['enable_queue_totals'])).enable_queue_totals === true;
+  return withMirroredCounts(api, await withAllReplicas(queues, members, hasOldMirrors));
 }
 
 const columns = [
@@ -32,13 +35,15 @@ export async function requireAllVhosts(api: ManagementApi): Promise<void> {
 async function withAllReplicas(
   queues: readonly Queue[],
   [via, ...others]: readonly QueryableMember[],
+  hasOldMirrors: boolean,
 ): Promise<readonly Queue[]> {
   if (via === undefined) return queues;
   try {
-    return await withLiveReplicas(via.node, queues, lacksReplicas);
+    const withMirrors = await withLiveMirrors(via.node, queues, () => hasOldMirrors);
+    return await withLiveReplicas(via.node, withMirrors, lacksReplicas);
   } catch (error) {
     if (!(error instanceof CliError) || others.length === 0) throw error;
-    return withAllReplicas(queues, others);
+    return withAllReplicas(queues, others, hasOldMirrors);
   }
 }
 
