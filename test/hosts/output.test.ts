@@ -175,7 +175,10 @@ function describeOutput(lab: () => Lab, version: string): void {
       expect(await answer('status', route)).toMatchObject({ alarms: [{ resource: 'memory' }] });
     }
     expect(await answer('rolling-restart --yes', [], [69])).toMatchObject({ outcome: 'blocked' });
-    expect(await answer('stop-cluster --yes')).toMatchObject({ outcome: 'done', nodes: { [node()]: 'done' } });
+    expect(await answer('stop-cluster --yes --allow-federation-loss')).toMatchObject({
+      outcome: 'done',
+      nodes: { [node()]: 'done' },
+    });
     expect(await answer('start-cluster --yes')).toMatchObject({ outcome: 'done' });
     expect(await answer('start-node NODE')).toMatchObject({ state: 'runs' });
   });
