@@ -38,6 +38,13 @@ export async function listLiveCopiesOn(
   return copies.filter(({ members }) => members.includes(node));
 }
 
+/** Like `listLiveCopiesOn`, for quorum queues and streams only, which saves the question about mirrors. */
+export async function listLiveReplicasOn(node: string, via: QueryableMember): Promise<readonly QueueCopies[]> {
+  const records = await listQueueRecords(via.node.api, undefined, columns);
+  const replicated = records.filter(({ type = 'classic' }) => type !== 'classic');
+  return listLiveCopiesOn(node, via, replicated);
+}
+
 /** Returns all queues and streams, according to `via`. Throws API errors and those of `withLiveReplicas`. */
 export const listAllCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>
   readCopies(via, await listQueues(via.node.api, undefined, columns));

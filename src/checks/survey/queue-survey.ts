@@ -2,7 +2,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { getOverview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { CliError, NotPermitted } from '../../errors.js';
+import { CliError, Interrupted, NotPermitted } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
 import { lacksReplicas, listsMirrors, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
@@ -42,7 +42,7 @@ async function withAllReplicas(
     const withMirrors = await withLiveMirrors(via.node, queues, () => hasOldMirrors);
     return await withLiveReplicas(via.node, withMirrors, lacksReplicas);
   } catch (error) {
-    if (!(error instanceof CliError) || others.length === 0) throw error;
+    if (!(error instanceof CliError) || error instanceof Interrupted || others.length === 0) throw error;
     return withAllReplicas(queues, others, hasOldMirrors);
   }
 }

@@ -6,7 +6,7 @@ import { runsWith } from '../../checks/node-queries.js';
 import { initialSyncPending } from '../../checks/quorum.js';
 import {
   isReplicated,
-  listLiveCopiesOn,
+  listLiveReplicasOn,
   listRecordedCopies,
   type QueueCopies,
   queueKey,
@@ -98,7 +98,7 @@ async function checkReplicas(
   lag: LagTracker,
   progressed: () => void,
 ): Promise<PollAnswer> {
-  const copies = (await engine.fromPeers(member, (peer) => listLiveCopiesOn(member.name, peer))).filter(isReplicated);
+  const copies = await engine.fromPeers(member, (peer) => listLiveReplicasOn(member.name, peer));
   if (copies.length === 0) return true;
   const offline = copies.filter(({ online }) => !online.includes(member.name));
   if (offline.length > 0) {

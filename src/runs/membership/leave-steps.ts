@@ -6,6 +6,7 @@ import {
   isReplicated,
   listCopiesOn,
   listLiveCopiesOn,
+  listLiveReplicasOn,
   majorityOf,
   type QueueCopies,
   queueKey,
@@ -101,12 +102,10 @@ async function removeReplicas(
   await askEveryMember(context);
   await engine.lock.check();
   const poll: Poll = async (progressed) => {
-    const copies = await readLiveCopies(context);
+    const copies = await fromCluster(context, (peer) => listLiveReplicasOn(member.name, peer));
     const lag = await measureOtherReplicas(context, copies, waits, progressed);
     if (lag !== undefined) return lag;
-    const remaining = copies.filter(
-      (queue) => isReplicated(queue) && shouldRemove(queue, member.name) && !deferred.has(queueTitle(queue)),
-    );
+    const remaining = copies.filter((queue) => shouldRemove(queue, member.name) && !deferred.has(queueTitle(queue)));
     if (remaining.length === 0) return true;
     if (remaining.some((queue) => isOnlyOn(queue, member.name))) await assertNoSoleCopies(context, isOnlyOn);
     const needed = remaining.filter((queue) => blocksRemoval(queue, member.name));
@@ -145,7 +144,7 @@ async function measureOtherReplicas(
   progressed: () => void,
 ): Promise<Remaining | undefined> {
   const { engine, member } = context;
-  const running = copies.filter((queue) => isReplicated(queue) && queue.online.includes(member.name));
+  const running = copies.filter((queue) => queue.online.includes(member.name));
   const lags = await Promise.all(
     [...engine.members, ...engine.outsiders].map(async (other) => {
       const shared = new Set(running.filter(({ online }) => online.includes(other.name)).map(queueKey));
