@@ -92,7 +92,7 @@ export class Applications extends Programs {
       const confirmed = of('confirmed').filter(({ t }) => since <= t && t < until);
       const lost = confirmed.filter(({ id }) => !arrivals.has(id)).length;
       const twice = confirmed.filter(({ id }) => (arrivals.get(id) ?? 0) > 1).length;
-      return { name, confirmed: confirmed.length, lost, twice };
+      return { name, confirmed: confirmed.length, lost, twice, lastError: of('error').at(-1)?.id };
     });
   }
 

@@ -16,12 +16,16 @@ end
 ch = link.create_channel
 ch.confirm_select
 mail, outbox = queue.(ch), ch.queue('outbox', durable: true)
+timeouts = 0
 loop do
   { 'mail' => mail, 'shovel' => outbox }.each do |flow, target|
     sleep 1
     target.publish(id = SecureRandom.hex, persistent: true)
     ch.wait_for_confirms ? note(flow, 'confirmed', id) : note(flow, 'error', 'nack')
+    timeouts = 0
   rescue StandardError => e
     note(flow, 'error', "#{e.class}: #{e.message}")
+    # After a recovery, Bunny may get no more confirms although its connection is open.
+    exit 1 if e.is_a?(Timeout::Error) && (timeouts += 1) == 3
   end
 end
