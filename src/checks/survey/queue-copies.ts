@@ -1,5 +1,6 @@
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
+import { omittedQueues } from '../../queues/omitted-queues.js';
 import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { runsWith } from '../node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
@@ -34,6 +35,10 @@ export async function listLiveCopiesOn(
 ): Promise<readonly QueueCopies[]> {
   const records = listed ?? (await listQueueRecords(via.node.api, undefined, columns));
   const queues = await withLiveMirrors(via.node, records, (queue) => queue.node === node);
+  return readLiveCopiesOn(node, via, [...queues, ...(await omittedQueues(via.node, records))]);
+}
+
+async function readLiveCopiesOn(node: string, via: QueryableMember, queues: readonly Queue[]) {
   const copies = await readCopies(via, queues, ({ members }) => members?.includes(node) === true);
   return copies.filter(({ members }) => members.includes(node));
 }
@@ -42,7 +47,7 @@ export async function listLiveCopiesOn(
 export async function listLiveReplicasOn(node: string, via: QueryableMember): Promise<readonly QueueCopies[]> {
   const records = await listQueueRecords(via.node.api, undefined, columns);
   const replicated = records.filter(({ type = 'classic' }) => type !== 'classic');
-  return listLiveCopiesOn(node, via, replicated);
+  return readLiveCopiesOn(node, via, replicated);
 }
 
 /** Returns all queues and streams, according to `via`. Throws API errors and those of `withLiveReplicas`. */
