@@ -66,6 +66,7 @@ export const sweepFiles = [
   'hosts/moved-messages.test.ts',
   'hosts/plugin-clients.test.ts',
   'hosts/prometheus-alerts.test.ts',
+  'hosts/queue-totals.test.ts',
   'hosts/reverse-proxy.test.ts',
   'hosts/second-broker.test.ts',
   'hosts/stored-runs.test.ts',

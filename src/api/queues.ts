@@ -3,6 +3,7 @@ import { collectItems, type Items } from '../items.js';
 import { type ManagementApi, path, type RequestOptions } from './management-api.js';
 import { checkDeletableName } from './refusals.js';
 import { columnList, expectList, expectObject, streamItems } from './shapes.js';
+import { findUnlisted, hasQueueTotals, QueueUnlisted } from './unlisted-queues.js';
 
 /** A queue. The fields present depend on the requested columns, the version, and whether statistics are available yet. */
 export interface Queue {
@@ -92,16 +93,34 @@ const queuesPath = (vhost: string | undefined) => (vhost === undefined ? path`qu
 
 /**
  * Like `listQueues` for cheap columns that include counts or `state`. The server omits a queue from such a list while it
- * restarts or a mirror takes over. Here that queue is present, without these columns.
+ * restarts or a mirror takes over. Here that queue is present, without these columns. With
+ * `management.enable_queue_totals` it has only its name, so this throws QueueUnlisted if the caller `needsDefinition`.
  */
 export async function listEveryQueue(
   api: ManagementApi,
   vhost: string | undefined,
   columns: readonly string[],
+  needsDefinition: (queue: Queue) => boolean = () => true,
 ): Promise<readonly Queue[]> {
+  if (await hasQueueTotals(api)) {
+    const { listed, unlisted } = await findUnlisted(api, vhost, () => listQueues(api, vhost, columns));
+    const needed = unlisted.find(needsDefinition);
+    if (needed !== undefined) throw new QueueUnlisted(needed);
+    return [...listed, ...unlisted];
+  }
   const defined = columns.filter((column) => definitionColumns.has(column));
   const lists = await Promise.all([listQueues(api, vhost, ['name', ...defined]), listQueues(api, vhost, columns)]);
   return [...new Map(lists.flat().map((queue) => [keyOf(queue), queue])).values()];
+}
+
+/** Like `queueItems`, for a server that `hasQueueTotals`. An omitted queue has only its name and the state `down`. */
+export async function* queueItemsWithDown(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns: readonly string[],
+): Items<Queue> {
+  const { listed, unlisted } = await findUnlisted(api, vhost, () => collectItems(queueItems(api, vhost, columns)));
+  yield [...listed, ...unlisted.map((queue) => ({ ...queue, state: 'down' }))];
 }
 
 /** Streaming version of `listQueues`, with the placement that the statistics report. */

@@ -1,4 +1,4 @@
-import { type Queue, queueItems } from '../api/queues.js';
+import { type Queue, queueItems, queueItemsWithDown } from '../api/queues.js';
 import { CliError, Interrupted } from '../errors.js';
 import { countMessages } from '../queues/message-counts.js';
 import type { AnsweringNode } from './snapshot.js';
@@ -22,7 +22,8 @@ export async function scanQueues(
   const areOff = overview.disable_stats === true;
   const uncounted = new Map<string, Queue>();
   let total = 0;
-  for await (const batch of queueItems(node.api, undefined, [...columns, ...moreColumns])) {
+  const list = areOff && overview.enable_queue_totals ? queueItemsWithDown : queueItems;
+  for await (const batch of list(node.api, undefined, [...columns, ...moreColumns])) {
     total += batch.length;
     for (const queue of batch) {
       const isCounted = queue.messages !== undefined;

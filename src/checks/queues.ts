@@ -1,8 +1,10 @@
 import { commandToType, lines, say } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { type ManagementApi, path } from '../api/management-api.js';
-import { listQueues, type Queue, queueItems } from '../api/queues.js';
+import { type Queue, queueItems, queueItemsWithDown } from '../api/queues.js';
+import { hasQueueTotals } from '../api/unlisted-queues.js';
 import { type CliError, NotFound, NotPermitted } from '../errors.js';
+import { collectItems } from '../items.js';
 import { hasFeature } from '../versions/capabilities.js';
 import {
   formatNumber,
@@ -218,7 +220,8 @@ export function leaderlessFinding(queues: readonly QueueId[]): HealthFinding {
 
 /** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */
 export async function listLeaderlessQueues(via: NamedNode): Promise<readonly string[]> {
-  const queues = await listQueues(via.node.api, undefined, ['type', 'state', 'leader', 'node']);
+  const list = (await hasQueueTotals(via.node.api)) ? queueItemsWithDown : queueItems;
+  const queues = await collectItems(list(via.node.api, undefined, ['type', 'state', 'leader', 'node']));
   return queues.filter(isLeaderless).map(({ vhost, name }) => `${vhost} ${name}`);
 }
 
@@ -269,7 +272,8 @@ export async function checkNamedQueues({ nodes }: Snapshot, wanted: NamedQueues)
 async function findQueues(api: ManagementApi, { vhost, names, minConsumers }: NamedQueues): Promise<readonly Queue[]> {
   const wanted = new Set<string | undefined>(names);
   const found: Queue[] = [];
-  for await (const batch of queueItems(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
+  const list = (await hasQueueTotals(api)) ? queueItemsWithDown : queueItems;
+  for await (const batch of list(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
     found.push(...batch.filter(({ name }) => wanted.has(name)));
   return found;
 }

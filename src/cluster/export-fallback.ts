@@ -1,7 +1,11 @@
+import { buffer } from 'node:stream/consumers';
 import { commandToType } from '../advice.js';
+import { completeExport } from '../api/complete-export.js';
 import { type Fields, rewriteList } from '../api/definitions.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
+import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
+import { QueueUnlisted } from '../api/unlisted-queues.js';
 import { CheckFailed, CliError, Interrupted, NotFound, Unavailable } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Node } from './cluster.js';
@@ -16,7 +20,7 @@ export interface ExportFallback {
 
 /**
  * Wraps an API to fall back to a node tool if exporting definitions fails with HTTP 5xx, as it always does with a
- * non-ASCII cluster name, and to add the internal exchanges that an export omits.
+ * non-ASCII cluster name, and to add the internal exchanges and queues that an export omits.
  * All reads of a cluster's definitions go through here.
  */
 export function withExportFallback(api: ManagementApi, { nodes, warn }: ExportFallback): ManagementApi {
@@ -40,6 +44,10 @@ export function withExportFallback(api: ManagementApi, { nodes, warn }: ExportFa
   };
 }
 
+/** For the definitions as one node has them, such as on its side of a partition. */
+export const withOwnExport = (node: Node, warn: ExportFallback['warn']): ManagementApi =>
+  withExportFallback(node.api, { nodes: async () => [node], warn });
+
 async function* streamExport(
   api: ManagementApi,
   overHttp: AsyncIterable<Uint8Array>,
@@ -47,12 +55,14 @@ async function* streamExport(
   options: RequestOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   try {
-    yield* (await exportsInternalExchanges(api, options))
-      ? overHttp
-      : withInternalExchanges(api, overHttp, warn, options);
+    const { rabbitmq_version: version, enable_queue_totals: hasTotals } = await readExporter(api, options);
+    const chunks = hasTotals ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
+    yield* version !== undefined && hasFeature(version, 'internal_exchanges_in_export')
+      ? chunks
+      : withInternalExchanges(api, chunks, warn, options);
   } catch (error) {
-    // A 5xx response fails before any chunk is yielded.
-    if (!isServerError(error)) throw error;
+    // Both errors come before any chunk is yielded.
+    if (!(error instanceof QueueUnlisted || isServerError(error))) throw error;
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
     warn(toolNotice('rabbitmqctl', explained.message));
@@ -60,14 +70,13 @@ async function* streamExport(
   }
 }
 
-/** False if the server does not say its version: the export itself may still work. */
-async function exportsInternalExchanges(api: ManagementApi, options: RequestOptions): Promise<boolean> {
-  const query = { disable_stats: true, columns: 'rabbitmq_version' };
+/** Empty if the server does not answer this request: the export itself may still work. */
+async function readExporter(api: ManagementApi, options: RequestOptions): Promise<Overview> {
+  const query = { disable_stats: true, columns: 'rabbitmq_version,enable_queue_totals' };
   try {
-    const overview = asRecord(await api.request('GET', path`overview`, { ...options, query }));
-    return hasFeature(String(overview.rabbitmq_version), 'internal_exchanges_in_export');
+    return asRecord(await api.request('GET', path`overview`, { ...options, query }));
   } catch (error) {
-    if (error instanceof NotFound || isServerError(error)) return false;
+    if (error instanceof NotFound || isServerError(error)) return {};
     throw error;
   }
 }

@@ -34,7 +34,7 @@ export interface CountedQueue extends Pick<Queue, 'type' | 'state' | 'arguments'
  */
 export async function countMessages(api: ManagementApi, request: CountRequest): Promise<readonly CountedQueue[]> {
   const { vhost, only = () => true, expected, node, sleep, withConsumers } = request;
-  const list = async () => (await listEveryQueue(api, vhost, columns)).filter(only);
+  const list = async () => (await listEveryQueue(api, vhost, columns, () => false)).filter(only);
   const answering = expected === undefined ? [] : (await listQueues(api, vhost, columns)).filter(only);
   const isComplete = answering.length === expected && answering.every(({ state }) => isServing(state));
   const queues = isComplete ? answering : await list();

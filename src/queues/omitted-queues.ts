@@ -1,24 +1,24 @@
-import { getOverview } from '../api/overview.js';
 import type { Queue } from '../api/queues.js';
+import { hasQueueTotals } from '../api/unlisted-queues.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed } from '../errors.js';
 
 /**
- * Returns the queues that `listed` lacks. With `management.enable_queue_totals`, HTTP omits the queues of a node that is
- * down (3.13.7). Throws API errors, those of `Node.tool`, and CheckFailed.
+ * Adds the queues that HTTP omits (see `hasQueueTotals`), with their type and node from the node tool.
+ * Throws API errors, those of `Node.tool`, and CheckFailed.
  */
-export async function omittedQueues(
+export async function withOmittedQueues(
   node: Pick<Node, 'api' | 'name' | 'tool'>,
   listed: readonly Queue[],
 ): Promise<readonly Queue[]> {
-  if ((await getOverview(node.api, ['enable_queue_totals'])).enable_queue_totals !== true) return [];
+  if (!(await hasQueueTotals(node.api))) return listed;
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], { quiet: true });
   if (code !== 0 || !/^queues_listed$/m.test(stdout))
     throw new CheckFailed(`the node tool could not list the queues on ${node.name} (code ${code})`, {
       hint: stderr.trim(),
     });
   const known = new Set(listed.map(({ vhost, name }) => `${vhost}\0${name}`));
-  return [...stdout.matchAll(/^queue (\S+) (\S+) rabbit_(\w+)_queue (\S+)$/gm)]
+  const omitted = [...stdout.matchAll(/^queue (\S+) (\S+) rabbit_(\w+)_queue (\S+)$/gm)]
     .map(([, vhost = '', name = '', type = '', home = '']) => ({
       vhost: decode(vhost),
       name: decode(name),
@@ -26,6 +26,7 @@ export async function omittedQueues(
       node: home,
     }))
     .filter(({ vhost, name }) => !known.has(`${vhost}\0${name}`));
+  return [...listed, ...omitted];
 }
 
 const decode = (base64: string): string => Buffer.from(base64, 'base64').toString();

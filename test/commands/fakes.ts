@@ -22,6 +22,8 @@ export type Answers = Readonly<Record<string, unknown>>;
 export function fakeApi(answers: Answers, seen: Seen[] = []): ManagementApi {
   const answer = (method: string, path: string, { body, query }: RequestOptions = {}): unknown => {
     const request = `${method} ${path}`;
+    // Queue lists ask for this setting, which is off by default.
+    if (query?.columns === 'enable_queue_totals' && !Object.hasOwn(answers, request)) return {};
     seen.push({ request, ...(body === undefined ? {} : { body }), ...(query === undefined ? {} : { query }) });
     if (!Object.hasOwn(answers, request)) throw new NotFound('Not Found');
     const found = answers[request];

@@ -16,6 +16,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
     'vhosts/shop': {},
     'users/app': {},
     whoami: { name: 'admin' },
+    overview: {},
     'vhost-limits': [{ vhost: 'shop', value: { 'max-connections': 0 } }],
     'exchanges/shop': [{ name: 'dead', internal: true }, { name: 'amq.topic' }],
   };
@@ -63,7 +64,6 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
 /** The cluster of that run as another machine sees it: it has the migration record but no lock. */
 export function clusterOf({ run, answers }: ReturnType<typeof lockedOut>): Cluster {
   Object.assign(answers, {
-    overview: {},
     vhosts: [{ name: 'shop' }],
     'vhosts/new': {},
     nodes: [{ name: 'rabbit@mq1', running: false }],

@@ -92,6 +92,7 @@ export class MoveScene {
     if (path === 'queues/shop') return this.queues.map((queue) => ({ messages_ready: queue.messages, ...queue }));
     const named = this.queues.find(({ name }) => path === `queues/shop/${name}`);
     if (named !== undefined) return { messages_ready: named.messages, ...named };
+    if (path === 'overview') return {};
     if (path === 'parameters') return below('parameters/').map(([, parameter]) => parameter);
     if (path === 'exchanges/shop') return below('exchanges/').map(([key]) => ({ name: key.split('/')[2] }));
     if (path.startsWith('bindings/')) return [{}];

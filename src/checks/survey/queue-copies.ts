@@ -1,6 +1,6 @@
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
-import { omittedQueues } from '../../queues/omitted-queues.js';
+import { withOmittedQueues } from '../../queues/omitted-queues.js';
 import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { runsWith } from '../node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
@@ -35,7 +35,7 @@ export async function listLiveCopiesOn(
 ): Promise<readonly QueueCopies[]> {
   const records = listed ?? (await listQueueRecords(via.node.api, undefined, columns));
   const queues = await withLiveMirrors(via.node, records, (queue) => queue.node === node);
-  return readLiveCopiesOn(node, via, [...queues, ...(await omittedQueues(via.node, records))]);
+  return readLiveCopiesOn(node, via, await withOmittedQueues(via.node, queues));
 }
 
 async function readLiveCopiesOn(node: string, via: QueryableMember, queues: readonly Queue[]) {
@@ -45,14 +45,14 @@ async function readLiveCopiesOn(node: string, via: QueryableMember, queues: read
 
 /** Like `listLiveCopiesOn`, for quorum queues and streams only, which saves the question about mirrors. */
 export async function listLiveReplicasOn(node: string, via: QueryableMember): Promise<readonly QueueCopies[]> {
-  const records = await listQueueRecords(via.node.api, undefined, columns);
+  const records = await withOmittedQueues(via.node, await listQueueRecords(via.node.api, undefined, columns));
   const replicated = records.filter(({ type = 'classic' }) => type !== 'classic');
   return readLiveCopiesOn(node, via, replicated);
 }
 
 /** Returns all queues and streams, according to `via`. Throws API errors and those of `withLiveReplicas`. */
 export const listAllCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>
-  readCopies(via, await listQueues(via.node.api, undefined, columns));
+  readCopies(via, await withOmittedQueues(via.node, await listQueues(via.node.api, undefined, columns)));
 
 /** Like `listAllCopies`, but cheap enough to repeat. `online` may include stopped replicas on running nodes. */
 export const listRecordedCopies = async (via: QueryableMember): Promise<readonly QueueCopies[]> =>

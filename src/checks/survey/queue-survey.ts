@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../../api/management-api.js';
-import { getOverview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
+import { hasQueueTotals } from '../../api/unlisted-queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CliError, Interrupted, NotPermitted } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
@@ -15,8 +15,7 @@ import { queueKey } from './queue-copies.js';
  */
 export async function surveyQueues(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly Queue[]> {
   const [queues] = await Promise.all([listQueuesWithPolicies(api, columns), requireAllVhosts(api)]);
-  const hasOldMirrors =
-    queues.some(listsMirrors) && (await getOverview(api, ['enable_queue_totals'])).enable_queue_totals === true;
+  const hasOldMirrors = queues.some(listsMirrors) && (await hasQueueTotals(api));
   return withMirroredCounts(api, await withAllReplicas(queues, members, hasOldMirrors));
 }
 

@@ -3,6 +3,7 @@ import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { listEveryQueue, type Queue } from '../../api/queues.js';
+import { QueueUnlisted } from '../../api/unlisted-queues.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { storedMigration } from '../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
@@ -12,7 +13,7 @@ import { changeEach } from '../../runs/engine/change-each.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { type Poll, type PollOptions, waitUntil } from '../../runs/engine/wait-until.js';
 import { requestsAtOnce } from '../../side-by-side.js';
-import { type Migration, migrationParameter, parameterValue } from './plan/record.js';
+import { isTemporary, type Migration, migrationParameter, parameterValue } from './plan/record.js';
 import { measureRoundTrip } from './plan/speed.js';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;
@@ -130,7 +131,16 @@ export class MigrationRun {
    */
   async queues(vhost = this.record.vhost): Promise<QueuesByName> {
     const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state'];
-    return new Map((await listEveryQueue(this.api, vhost, columns)).map((queue) => [queue.name ?? '', queue]));
+    const { into, queues: own } = this.record;
+    const isInvolved = (queue: Queue) =>
+      into !== undefined || isTemporary(queue) || own.some(({ name }) => name === queue.name);
+    let queues: readonly Queue[] = [];
+    const list = async (): Promise<true> => {
+      queues = await listEveryQueue(this.api, vhost, columns, isInvolved);
+      return true;
+    };
+    await list().catch((error: unknown) => (error instanceof QueueUnlisted ? this.wait(list) : Promise.reject(error)));
+    return new Map(queues.map((queue) => [queue.name ?? '', queue]));
   }
 
   /** Like `queues`, but waits until each of the named queues has a count or does not exist. */

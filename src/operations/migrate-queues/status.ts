@@ -70,7 +70,12 @@ export const awaitsFinish = ({ way, done, aborting }: Migration): boolean =>
 
 /** Uses the list of all queues, which an administrator can read while it is locked out of the virtual host. */
 export async function queuesOf(api: ManagementApi, vhost: string): Promise<QueuesByName> {
-  const all = await listEveryQueue(api, undefined, ['type', 'auto_delete', 'exclusive', 'arguments', 'messages']);
+  const all = await listEveryQueue(
+    api,
+    undefined,
+    ['type', 'auto_delete', 'exclusive', 'arguments', 'messages'],
+    () => false,
+  );
   return new Map(all.filter((queue) => queue.vhost === vhost).map((queue) => [queue.name ?? '', queue]));
 }
 

@@ -27,6 +27,7 @@ import {
 import type { Survey } from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { withOwnExport } from '../../cluster/export-fallback.js';
 import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { compareDefinitions, objectText } from '../../definitions/differences.js';
@@ -253,17 +254,24 @@ const storedQueues = (titles: readonly string[]) => titles.map((name) => ({ kind
 
 async function definitionChanges({ name, node }: Member, cluster: Cluster): Promise<readonly string[]> {
   const options = { without: runParameters };
+  const notes: string[] = [];
   const [kept, lost] = await Promise.all([
     fetchDefinitions(cluster.api, cluster.name, {}, options),
-    fetchDefinitions(node.api, name, {}, options),
+    fetchDefinitions(
+      withOwnExport(node, (line) => notes.push(line)),
+      name,
+      {},
+      options,
+    ),
   ]);
   const differences = [...compareDefinitions(kept, lost)];
-  if (differences.length === 0) return ['Both sides have the same definitions.'];
+  if (differences.length === 0) return [...notes, 'Both sides have the same definitions.'];
   const line = (change: string, title: string) => {
     const names = differences.filter((one) => one.change === change).map(({ object }) => objectText(object));
     return names.length === 0 ? [] : [`${title}: ${joinNames(names)}`];
   };
   return [
+    ...notes,
     ...line('added', 'Only on its side, and lost'),
     ...line('changed', 'Different on its side, and overwritten'),
     ...line('removed', 'Missing on its side, and added'),

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
 import { isApplicationRunning } from '../../checks/views.js';
+import { withOwnExport } from '../../cluster/export-fallback.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
@@ -102,7 +103,7 @@ export function awaitEarlierStop({ engine, member, plan, wait }: NodeContext): P
 
 async function saveOwnDefinitions({ engine, member, timeout, note }: NodeContext): Promise<void> {
   const file = engine.file('definitions-of-lost-side.json');
-  const side = { ...engine.cluster, api: member.node.api };
+  const side = { ...engine.cluster, api: withOwnExport(member.node, note) };
   if (!existsSync(file)) await writeDefinitions({ cluster: side, signal: engine.signal }, file, timeout);
   note(`the definitions of its side are saved in ${file}`);
 }

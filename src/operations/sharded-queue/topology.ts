@@ -104,10 +104,11 @@ export async function readShards(
   statistics?: readonly string[],
 ): Promise<readonly NamedQueue[]> {
   const numberOf = (queue: Queue) => parseShardName(queue.name)?.number ?? 0;
-  const queues = await (statistics ? listQueues(api, vhost, statistics) : listEveryQueue(api, vhost, currentColumns));
-  return queues
-    .filter((queue): queue is NamedQueue => parseShardName(queue.name)?.name === name)
-    .toSorted((one, other) => numberOf(one) - numberOf(other));
+  const isShard = (queue: Queue): queue is NamedQueue => parseShardName(queue.name)?.name === name;
+  const queues = await (statistics
+    ? listQueues(api, vhost, statistics)
+    : listEveryQueue(api, vhost, currentColumns, isShard));
+  return queues.filter(isShard).toSorted((one, other) => numberOf(one) - numberOf(other));
 }
 
 /** Returns the names of the nodes that can take a shard, sorted. */

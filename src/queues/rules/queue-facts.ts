@@ -52,7 +52,7 @@ export async function readQueueFacts(
   const [all, policies] = await Promise.all([
     few && hasFeature(rabbitmq, 'counts_of_one_queue')
       ? readByName(api, vhost, few)
-      : listEveryQueue(api, vhost, columns),
+      : listEveryQueue(api, vhost, columns, ({ name = '' }) => names?.includes(name) ?? true),
     readVhostPolicies(api, vhost),
   ]);
   const found = all
@@ -114,7 +114,7 @@ async function readByName(api: ManagementApi, vhost: string, names: readonly str
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted || error instanceof TimedOut) throw error;
   }
-  return listEveryQueue(api, vhost, columns);
+  return listEveryQueue(api, vhost, columns, ({ name = '' }) => names.includes(name));
 }
 
 const columns = [

@@ -1,0 +1,52 @@
+import { Unavailable } from '../errors.js';
+import { collectItems, mapBatches } from '../items.js';
+import type { ManagementApi } from './management-api.js';
+import { getOverview } from './overview.js';
+import { bindingItems } from './topology.js';
+
+interface Named {
+  readonly vhost?: string;
+  readonly name?: string;
+}
+
+/**
+ * Whether `management.enable_queue_totals` is on. A list without statistics then omits each queue whose leader is down,
+ * whatever the query says (3.13.7 to 4.3.6). Throws API errors.
+ */
+export const hasQueueTotals = async (api: ManagementApi): Promise<boolean> =>
+  (await getOverview(api, ['enable_queue_totals'])).enable_queue_totals === true;
+
+export class QueueUnlisted extends Unavailable {
+  constructor({ vhost, name }: Named) {
+    super(
+      `queue ${name} in vhost "${vhost}" is down, and with management.enable_queue_totals HTTP does not describe it`,
+      {
+        reached: true,
+        hint: 'Start its node, or turn that setting off.',
+      },
+    );
+  }
+}
+
+/** Calls `list`, and names the queues that it lacks although they exist before and after it. Throws API errors. */
+export async function findUnlisted<Listed extends Named>(
+  api: ManagementApi,
+  vhost: string | undefined,
+  list: () => Promise<readonly Listed[]>,
+): Promise<{ readonly listed: readonly Listed[]; readonly unlisted: readonly Required<Named>[] }> {
+  const missing = new Set((await existingQueues(api, vhost)).map(keyOf));
+  const listed = await list();
+  for (const queue of listed) missing.delete(keyOf(queue));
+  const after = missing.size === 0 ? [] : await existingQueues(api, vhost);
+  return { listed, unlisted: after.filter((queue) => missing.has(keyOf(queue))) };
+}
+
+/** Every queue has a binding from the default exchange. */
+const existingQueues = (api: ManagementApi, vhost: string | undefined) =>
+  collectItems(
+    mapBatches(bindingItems(api, vhost, ['source', 'destination']), (bindings) =>
+      bindings.flatMap(({ source, vhost = '', destination: name = '' }) => (source === '' ? [{ vhost, name }] : [])),
+    ),
+  );
+
+const keyOf = ({ vhost, name }: Named): string => `${vhost}\0${name}`;
