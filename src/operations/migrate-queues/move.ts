@@ -101,8 +101,21 @@ export async function moveMessages(
     }
     const stuck = sourcesOf(running());
     const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. A federation link or static shovel can also keep the source filled. Check: ${commandToType('health')}`;
-    throw new TimedOut(`messages do not leave ${joinNames(stuck) || route.from}: ${cause.message}`, { hint, cause });
+    throw new TimedOut(`messages do not leave ${joinNames(stuck) || route.from}: ${cause.message}`, {
+      hint: hint + copiedLimits(run),
+      cause,
+    });
   }
+}
+
+/** A change of the original policy no longer reaches a converted queue. */
+function copiedLimits({ record }: MigrationRun): string {
+  const names = record.copies
+    .filter(({ definition }) => 'max-length' in definition || 'max-length-bytes' in definition)
+    .map(({ name }) => name);
+  return names.length === 0
+    ? ''
+    : `\nConverted queues take their length limits from these new policies: ${joinNames(names)}`;
 }
 
 const sourcesOf = (moves: readonly Move[]): readonly string[] => moves.map(({ source }) => source);

@@ -142,8 +142,11 @@ export function describeLosses(lab: () => Lab): void {
         const message = { routing_key: queue, properties: {}, payload, payload_encoding: 'string' };
         await scene.in('POST', 'exchanges/V/amq.default/publish', message);
       }
-      expect(await ends(75, ['resume', '--state-timeout', 'let-in=15'])).toContain('messages do not leave');
-      await limit({ 'max-length': 100 });
+      const paused = await ends(75, ['resume', '--state-timeout', 'let-in=15']);
+      expect(paused).toContain('messages do not leave');
+      const path = `policies/V/${/these new policies: (\S+)/.exec(paused)?.[1] ?? 'short'}`;
+      const policy = await scene.in<{ definition: object }>('GET', path);
+      await scene.in('PUT', path, { ...policy, definition: { ...policy.definition, 'max-length': 100 } });
       await ends(0, ['resume', '--state-timeout', 'let-in=120']);
       expect(new Set(await contents())).toEqual(new Set(numbers(7)));
     });
