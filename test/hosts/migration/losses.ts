@@ -144,7 +144,7 @@ export function describeLosses(lab: () => Lab): void {
       }
       const paused = await ends(75, ['resume', '--state-timeout', 'let-in=15']);
       expect(paused).toContain('messages do not leave');
-      const path = `policies/V/${/these new policies: (\S+)/.exec(paused)?.[1] ?? 'short'}`;
+      const path = `policies/V/${/these new policies: .*(short-quorum)/.exec(paused)?.[1] ?? 'short'}`;
       const policy = await scene.in<{ definition: object }>('GET', path);
       await scene.in('PUT', path, { ...policy, definition: { ...policy.definition, 'max-length': 100 } });
       await ends(0, ['resume', '--state-timeout', 'let-in=120']);
