@@ -6,6 +6,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { clusterOfTwo } from './cluster-of-two.js';
+import { bodies, numbers, Scene } from './migration/scene.js';
 import type { Operator } from './operator.js';
 import { outputOf, toolSays } from './states.js';
 
@@ -71,6 +72,26 @@ for (const suite of ['3.13', 'trixie'])
       expect(await toolSays(first, 'list_bindings', '-p', 'shop')).toMatch(/amq.direct.*orders/);
     });
 
+    test('an abort lets clients in while a queue is down, and returns its messages later', async () => {
+      const scene = await new Scene(Object.create(lab(), { hosts: { value: [second] } })).open();
+      onTestFinished(() => scene.close());
+      await scene.in('DELETE', 'policies/V/all');
+      await scene.in('PUT', 'queues/V/far', { durable: true, node: first.node });
+      for (const queue of ['far', 'near']) await scene.fill(queue, 5);
+      const killed = await scene.migrate(['run', '-p', scene.vhost], {
+        afterWrite: (write) => write.includes('"state":"replace"'),
+      });
+      expect(killed.code, killed.output).toBe(137);
+      await first.stopBroker();
+      const { output } = await scene.migrate(['abort', '--state-timeout', 'move-in=15']);
+      await first.startBroker();
+      expect(output).toMatch(/clients may use .* again/);
+      expect(bodies(await scene.drain('near'))).toEqual(numbers(5));
+      const ended = await scene.migrate(['abort']);
+      expect(ended.code, ended.output).toBe(76);
+      expect(bodies(await scene.drain('far'))).toEqual(numbers(5));
+    });
+
     describe('with a dead node', () => {
       beforeAll(async () => {
         await first.killBroker();
@@ -108,8 +129,17 @@ for (const suite of ['3.13', 'trixie'])
         expect((await attempt('migrate-queues plan')).stderr).toContain('does not describe it');
       });
 
-      test('the node can be removed once the loss is accepted', async () => {
-        await run(`remove-node ${first.node} --allow-queue-loss --allow-unreached-node --yes`);
+      const removal = suite === '3.13' ? 'remove-node' : 'repair-node';
+      test(`${removal} removes the node once the loss is accepted`, async () => {
+        if (removal === 'remove-node')
+          await run(`remove-node ${first.node} --allow-queue-loss --allow-unreached-node --yes`);
+        else {
+          const output = await run(
+            `repair-node ${second.node} --gone ${first.node} --allow-queue-loss --allow-lost-majority --allow-old-cookie --yes`,
+          );
+          const [, saved = ''] = /definitions are saved in (\S+)/.exec(output) ?? [];
+          expect(queuesOf(readFileSync(saved, 'utf8'))).toEqual(allQueues);
+        }
         expect(queuesOf(await run('export_definitions - --api-only'))).toEqual(['alive', 'events']);
       });
     });

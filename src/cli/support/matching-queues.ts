@@ -30,7 +30,7 @@ export async function deleteMatchingQueues(
     withConsumers: ifUnused,
     obstacle: ({ type, messages, consumers }) => {
       if ((ifEmpty || ifUnused) && type !== 'classic')
-        return 'the broker checks the conditions only for classic queues';
+        return type === undefined ? 'it is down' : 'the broker checks the conditions only for classic queues';
       if (ifEmpty && messages) return `it has ${counted(messages, 'message')}`;
       return ifUnused && consumers ? `it has ${counted(consumers, 'consumer')}` : undefined;
     },

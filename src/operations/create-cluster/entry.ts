@@ -29,7 +29,7 @@ export function runCreateCluster(context: NodeOperationInput<CreationFlags>): Re
     verbatim: true,
     start: async (sink) => {
       const flags = { ...context.flags, node: context.flags.node ?? first };
-      const cluster = await clusterOfNode(context.cluster, first);
+      const cluster = await clusterOfNode(context.cluster, first, context.note);
       cluster.awaitsInstall = installs ? await needsInstall(await cluster.target()) : isAtFirstNode(installation);
       const result = dispatch({ ...input, flags, cluster });
       return result.kind === 'passed' ? result.start(sink) : 70;

@@ -32,7 +32,7 @@ import { stopShovels } from './shovel-pool.js';
 export async function abortLines(run: MigrationRun): Promise<readonly string[]> {
   const { vhost, defaultQueueType } = run.record;
   const queues = replacedQueues(run.record);
-  const converted = await convertedNames(run);
+  const converted = await convertedNames(run, 'name');
   const isMixed = converted.length > 0 && converted.length < queues.length;
   return [
     `Held messages return to their queues in ${vhost}, and then clients are let in.`,
@@ -55,8 +55,8 @@ export async function abortLines(run: MigrationRun): Promise<readonly string[]> 
 
 const newForm = ({ record }: MigrationRun): string => (record.command === undefined ? 'quorum queues' : 'changed');
 
-const convertedNames = async (run: MigrationRun): Promise<readonly string[]> =>
-  inForm('new', run.record.queues, await run.queues()).map(({ name }) => name);
+const convertedNames = async (run: MigrationRun, ifUnlisted: 'wait' | 'name'): Promise<readonly string[]> =>
+  inForm('new', run.record.queues, await run.queues(run.record.vhost, ifUnlisted)).map(({ name }) => name);
 
 /**
  * Returns all held messages to the queues of their names, of whichever type these are, and lets the clients in. They are
@@ -94,7 +94,7 @@ export async function abortInPlace(run: MigrationRun): Promise<ClosingWords> {
     if (isWhole) await letInAfter(error, run);
     throw error;
   }
-  const converted = await convertedNames(run);
+  const converted = await convertedNames(run, 'wait');
   await run.always('clean-up', async () => {
     for (const { name, kind } of converted.length === 0 ? copies : []) {
       // Where operator policies are read-only, even the deletion of a missing one is refused.

@@ -24,7 +24,7 @@ export async function endShovels(run: MigrationRun): Promise<void> {
     if (first === undefined) return;
     const sources = left.map(({ value }) => String(asRecord(value)['src-queue']));
     const isBusy = async () => {
-      const queues = await run.queues(first.vhost);
+      const queues = await run.queues(first.vhost, 'name');
       return sources.some((name) => queues.get(name)?.messages !== 0);
     };
     const end = engine.clock.now() + (engine.signal.aborted ? graceMs : 0);

@@ -128,18 +128,26 @@ export class MigrationRun {
    * Lists queues without the statistics. A classic queue answers itself, so `messages` is exact and includes the
    * unacknowledged ones; it is absent if the queue is down. A quorum queue publishes its count every 5 s, whatever
    * collect_statistics_interval is.
+   *
+   * `ifUnlisted` is for a queue of the run that HTTP does not describe (QueueUnlisted). An abort goes on with its bare name, because
+   * clients must get in even if its node never returns.
    */
-  async queues(vhost = this.record.vhost): Promise<QueuesByName> {
+  async queues(
+    vhost = this.record.vhost,
+    ifUnlisted: 'wait' | 'name' | 'throw' = this.record.aborting && this.record.way === 'in-place' ? 'name' : 'wait',
+  ): Promise<QueuesByName> {
     const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state'];
     const { into, queues: own } = this.record;
     const isInvolved = (queue: Queue) =>
       into !== undefined || isTemporary(queue) || own.some(({ name }) => name === queue.name);
     let queues: readonly Queue[] = [];
     const list = async (): Promise<true> => {
-      queues = await listEveryQueue(this.api, vhost, columns, isInvolved);
+      queues = await listEveryQueue(this.api, vhost, columns, (queue) => ifUnlisted !== 'name' && isInvolved(queue));
       return true;
     };
-    await list().catch((error: unknown) => (error instanceof QueueUnlisted ? this.wait(list) : Promise.reject(error)));
+    await list().catch((error: unknown) =>
+      error instanceof QueueUnlisted && ifUnlisted === 'wait' ? this.wait(list) : Promise.reject(error),
+    );
     return new Map(queues.map((queue) => [queue.name ?? '', queue]));
   }
 

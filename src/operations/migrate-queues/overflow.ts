@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { hasStatisticsDisabled } from '../../api/overview.js';
 import { listPolicies } from '../../api/policies.js';
 import { listQueues, type Queue } from '../../api/queues.js';
+import { QueueUnlisted } from '../../api/unlisted-queues.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
@@ -97,7 +98,7 @@ export async function restoreOverflowEarly(run: MigrationRun): Promise<void> {
     // `move-in` ends with current counts. The time limit leaves room for two samples at the default interval.
     await removeWithinLimits(run, vhost, { hasCurrentCounts: done.includes('move-in'), timeout: 12 });
   } catch (error) {
-    if (!(error instanceof TimedOut)) throw error;
+    if (!(error instanceof TimedOut || error instanceof QueueUnlisted)) throw error;
     run.warn(`clients return while full queues of ${vhost} refuse new messages: ${error.message}`);
   }
 }
@@ -128,7 +129,7 @@ interface Waiting {
 }
 
 async function removeWithinLimits(run: MigrationRun, vhost: string, waiting: Waiting = {}): Promise<void> {
-  const queues = [...(await run.queues(vhost)).values()].filter(
+  const queues = [...(await run.queues(vhost, 'throw')).values()].filter(
     (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum',
   );
   if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues, waiting);
@@ -155,7 +156,7 @@ async function awaitWithinLimits(
   const readsSizes = doubtful.some(hasByteLimit) && !(await hasStatisticsDisabled(api));
   if (!hasCurrentCounts) await awaitQuorumCounts(run);
   const ask = async () => {
-    const found = await run.queues(vhost);
+    const found = await run.queues(vhost, 'throw');
     const samples = readsSizes ? await listQueues(api, vhost, ['messages', 'message_bytes', 'open_files']) : [];
     for (const queue of doubtful) {
       const { name = '' } = queue;

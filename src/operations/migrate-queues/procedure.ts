@@ -99,7 +99,7 @@ async function openRun(
   const run = new MigrationRun(engine, planned, rabbitmq, user);
   const isOver =
     planned.way === 'in-place'
-      ? inForm('old', planned.queues, await queuesOf(cluster.api, planned.vhost)).length === 0
+      ? inForm('old', planned.queues, await queuesOf(cluster.api, planned.vhost, planned.queues)).length === 0
       : planned.way !== 'beside' && stored === undefined;
   return { run, stage: isOver ? 'over' : 'new' };
 }

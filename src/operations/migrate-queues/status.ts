@@ -69,12 +69,16 @@ export const awaitsFinish = ({ way, done, aborting }: Migration): boolean =>
   way === 'beside' && done.includes('let-in') && !aborting;
 
 /** Uses the list of all queues, which an administrator can read while it is locked out of the virtual host. */
-export async function queuesOf(api: ManagementApi, vhost: string): Promise<QueuesByName> {
+export async function queuesOf(
+  api: ManagementApi,
+  vhost: string,
+  mustDescribe: readonly { readonly name: string }[] = [],
+): Promise<QueuesByName> {
   const all = await listEveryQueue(
     api,
     undefined,
     ['type', 'auto_delete', 'exclusive', 'arguments', 'messages'],
-    () => false,
+    (queue) => queue.vhost === vhost && mustDescribe.some(({ name }) => name === queue.name),
   );
   return new Map(all.filter((queue) => queue.vhost === vhost).map((queue) => [queue.name ?? '', queue]));
 }

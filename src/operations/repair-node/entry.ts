@@ -175,5 +175,5 @@ function soundMember(name: string, facts: readonly NodeFacts[]): NodeFacts {
 async function through(input: OperationInput, entry: NodeFacts | undefined): Promise<OperationInput> {
   if (entry === undefined) return input;
   const flags = { ...input.flags, node: input.flags.node && entry.name };
-  return { ...input, flags, cluster: await clusterOfNode(input.cluster, entry.name) };
+  return { ...input, flags, cluster: await clusterOfNode(input.cluster, entry.name, input.note) };
 }

@@ -1,14 +1,15 @@
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
+import { withOwnExport } from '../../cluster/export-fallback.js';
 
 /** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
-export async function clusterOfNode(cluster: Cluster, name: string): Promise<Cluster> {
+export async function clusterOfNode(cluster: Cluster, name: string, warn: (line: string) => void): Promise<Cluster> {
   const [node] = await cluster.named([name]);
   if (node === undefined) return cluster;
   const own: Cluster = {
     name: cluster.name,
     nodes: [node],
-    api: node.api,
+    api: withOwnExport(node, warn),
     target: async () => node,
     answering: async () => node,
     version: () => node.version(),
