@@ -134,10 +134,11 @@ for (const suite of ['3.13', 'trixie'])
         if (removal === 'remove-node')
           await run(`remove-node ${first.node} --allow-queue-loss --allow-unreached-node --yes`);
         else {
-          const output = await run(
-            `repair-node ${second.node} --gone ${first.node} --allow-queue-loss --allow-lost-majority --allow-old-cookie --yes`,
+          const { code, stdout, stderr } = await attempt(
+            `repair-node ${second.node} --gone ${first.node} --allow-queue-loss --allow-lost-majority --allow-unreached-node --allow-old-cookie --yes`,
           );
-          const [, saved = ''] = /definitions are saved in (\S+)/.exec(output) ?? [];
+          expect(code, stdout + stderr).toBe(0);
+          const [, saved = ''] = /definitions are saved in (\S+)/.exec(stdout + stderr) ?? [];
           expect(queuesOf(readFileSync(saved, 'utf8'))).toEqual(allQueues);
         }
         expect(queuesOf(await run('export_definitions - --api-only'))).toEqual(['alive', 'events']);
