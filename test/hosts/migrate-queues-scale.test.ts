@@ -5,9 +5,10 @@ import { rabbitVersionAt } from '../lab/management.js';
 import { reportToStderr } from '../lab/report.js';
 import { withLab } from '../lab/with-lab.js';
 import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
+import { Operator } from './operator.js';
 import { Meter } from './scale/meter.js';
 import { migrateShortQueues } from './scale/migrate-short-queues.js';
-import { runningMembers } from './states.js';
+import { runningMembers, toolSays } from './states.js';
 
 describe('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
 
@@ -33,6 +34,29 @@ function describeRuns(lab: () => Lab): void {
     };
     return { scene, writes, ends };
   }
+
+  test('a crashed supervisor of shovels is started again', async () => {
+    const scene = await new Scene(lab()).open();
+    const operator = new Operator(lab(), { hosts: lab().hosts });
+    onTestFinished(() => scene.close().finally(() => operator.leave()));
+    await scene.fill('orders', 20);
+    const crash =
+      '[exit(P, kill) || {mirroring, P, _, _} <- supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)].';
+    await toolSays(scene.host, 'eval', crash);
+    const paused = await scene.migrate(['run', '-p', scene.vhost, '--state-timeout', 'move-out=10']);
+    expect(paused.output).toContain('resume with access to the node tool');
+    const { code, stdout, stderr } = await operator.run(
+      'migrate-queues',
+      'resume',
+      '--take-over',
+      '--yes',
+      '--state-timeout',
+      'move-out=120',
+    );
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout + stderr).toContain(`${scene.host.node} had crashed`);
+    expect(bodies(await scene.drain('orders'))).toEqual(numbers(20));
+  });
 
   test('ten times the queues cost no more requests and rows each', async () => {
     const meter = await Meter.open(lab());

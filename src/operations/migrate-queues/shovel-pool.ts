@@ -1,6 +1,7 @@
 import { deleteParameter, listParameters } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { deleteExchange } from '../../api/topology.js';
+import { isServerError } from '../../cluster/fallback.js';
 import { DataError } from '../../errors.js';
 import { bytesInFlight, prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { requestsAtOnce } from '../../side-by-side.js';
@@ -9,6 +10,7 @@ import { declareGuard, entrancesOf, exchangeOf, needsGuard, openEntrances, openT
 import type { MigrationRun } from './migration-run.js';
 import type { Move, Route } from './move.js';
 import { isTemporary } from './plan/record.js';
+import { reviveShovelSupervisors } from './shovel-supervisor.js';
 
 /** Shovels that run at a time for long queues, and for short ones. Both share the same memory. */
 const [longShovels, shortShovels] = [4, 64];
@@ -125,7 +127,12 @@ async function changeShovels<T>(
     if (inTransit > 0 && sentAt > now) await clock.sleep(sentAt - now, signal);
     await change(item);
   };
-  await run.each(doing, items, inTurn, Math.min(requestsAtOnce, 1 + inTransit));
+  try {
+    await run.each(doing, items, inTurn, Math.min(requestsAtOnce, 1 + inTransit));
+  } catch (error) {
+    if (isServerError(error)) await reviveShovelSupervisors(run);
+    throw error;
+  }
 }
 
 /** Deletes the migration's shovels and their exchanges, except the `wanted` ones. Returns the names of those that remain. */
