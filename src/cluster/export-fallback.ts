@@ -56,7 +56,8 @@ async function* streamExport(
 ): AsyncGenerator<Uint8Array, void> {
   try {
     const { rabbitmq_version: version, enable_queue_totals: hasTotals } = await readExporter(api, options);
-    const chunks = hasTotals ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
+    const mayLackQueues = hasTotals || version === undefined;
+    const chunks = mayLackQueues ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
     yield* version !== undefined && hasFeature(version, 'internal_exchanges_in_export')
       ? chunks
       : withInternalExchanges(api, chunks, warn, options);
