@@ -8,7 +8,7 @@ import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
 import { Operator } from './operator.js';
 import { Meter } from './scale/meter.js';
 import { migrateShortQueues } from './scale/migrate-short-queues.js';
-import { runningMembers, toolSays } from './states.js';
+import { outputOf, runningMembers, toolSays } from './states.js';
 
 describe('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
 
@@ -35,14 +35,36 @@ function describeRuns(lab: () => Lab): void {
     return { scene, writes, ends };
   }
 
-  test('a crashed supervisor of shovels is started again', async () => {
+  async function crashShovelSupervisor(before = async (_: Scene) => {}) {
     const scene = await new Scene(lab()).open();
     const operator = new Operator(lab(), { hosts: lab().hosts });
     onTestFinished(() => scene.close().finally(() => operator.leave()));
     await scene.fill('orders', 20);
+    await before(scene);
     const crash =
       '[exit(P, kill) || {mirroring, P, _, _} <- supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)].';
     await toolSays(scene.host, 'eval', crash);
+    return { scene, operator };
+  }
+
+  test("move-messages starts a crashed supervisor of shovels, and the user's shovel runs again", async () => {
+    const { scene, operator } = await crashShovelSupervisor(async (scene) => {
+      for (const queue of ['retry', 'archive']) await scene.fill(queue, 0);
+      const uri = `amqp:///${encodeURIComponent(scene.vhost)}`;
+      const shovel = { 'src-uri': uri, 'src-queue': 'retry', 'dest-uri': uri, 'dest-queue': 'archive' };
+      await toolSays(scene.host, 'set_parameter', '-p', scene.vhost, 'shovel', 'own', JSON.stringify(shovel));
+    });
+    const paused = await operator.run('move-messages', '-p', scene.vhost, 'orders', '--to', 'retry', '--yes');
+    expect(paused.stdout + paused.stderr).toContain(`${scene.host.node} had crashed`);
+    outputOf('resume', await operator.run('move-messages', 'resume', '--yes'));
+    await expect
+      .poll(() => scene.client((channel) => channel.checkQueue('archive')), { timeout: 60_000 })
+      .toMatchObject({ messageCount: 20 });
+    expect(bodies(await scene.drain('archive'))).toEqual(numbers(20));
+  });
+
+  test('a crashed supervisor of shovels is started again', async () => {
+    const { scene, operator } = await crashShovelSupervisor();
     const paused = await scene.migrate(['run', '-p', scene.vhost, '--state-timeout', 'move-out=10']);
     expect(paused.output).toContain('resume with access to the node tool');
     const { code, stdout, stderr } = await operator.run(

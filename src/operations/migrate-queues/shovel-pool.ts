@@ -1,8 +1,8 @@
 import { deleteParameter, listParameters } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { deleteExchange } from '../../api/topology.js';
-import { isServerError } from '../../cluster/fallback.js';
 import { DataError } from '../../errors.js';
+import { reviveShovelSupervisors } from '../../runs/steps/shovel-supervisor.js';
 import { bytesInFlight, prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { requestsAtOnce } from '../../side-by-side.js';
 import { connectionLimit } from './access.js';
@@ -10,7 +10,6 @@ import { declareGuard, entrancesOf, exchangeOf, needsGuard, openEntrances, openT
 import type { MigrationRun } from './migration-run.js';
 import type { Move, Route } from './move.js';
 import { isTemporary } from './plan/record.js';
-import { reviveShovelSupervisors } from './shovel-supervisor.js';
 
 /** Shovels that run at a time for long queues, and for short ones. Both share the same memory. */
 const [longShovels, shortShovels] = [4, 64];
@@ -130,7 +129,7 @@ async function changeShovels<T>(
   try {
     await run.each(doing, items, inTurn, Math.min(requestsAtOnce, 1 + inTransit));
   } catch (error) {
-    if (isServerError(error)) await reviveShovelSupervisors(run);
+    await reviveShovelSupervisors(run.engine, error);
     throw error;
   }
 }

@@ -7,6 +7,7 @@ import { isFound } from '../../api/refusals.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
 import { openEntrance } from '../../queues/rules/entrance.js';
 import { hasLateRoom } from '../../queues/rules/queue-facts.js';
+import { reviveShovelSupervisors } from '../../runs/steps/shovel-supervisor.js';
 import { prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { alarmText } from './checks.js';
 import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
@@ -18,6 +19,7 @@ export async function moveWithShovels(run: MoveRun, target: string): Promise<voi
     await moveBatches(run, target);
   } catch (error) {
     if (run.engine.signal.aborted || (error instanceof CliError && !(error instanceof Locked))) await giveUpBatch(run);
+    await reviveShovelSupervisors(run.engine, error);
     throw error;
   }
 }
