@@ -2,11 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { tryRun } from '../lab/child-process.js';
 import { ComposeEngine, composeUnavailable, imageSeries } from '../lab/compose-engine.js';
 import { reportToStderr } from '../lab/report.js';
-import { until } from '../lab/until.js';
 import { programArgv } from '../program.js';
 import { runsTier } from '../tiers.js';
 import { localEnvironment, Operator } from './operator.js';
@@ -49,8 +48,11 @@ describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, t
   const answer = async (...argv: readonly string[]) => outputOf(argv.join(' '), await rabbitctl(...argv));
   const compose = async (...argv: readonly string[]) =>
     outputOf('compose', await engine.docker('compose', '-f', path('compose.yaml'), ...argv));
-  const isHealthy = async () => (await answer('health', '--skip', 'disk')).startsWith('mq: ok, 3 of 3 nodes run\n');
-  const becomesHealthy = () => until('health to pass every check', isHealthy, { seconds: 300, every: 3000 });
+  const becomesHealthy = () =>
+    vi.waitFor(
+      async () => expect(await answer('health', '--skip', 'disk')).toMatch(/^mq: ok, 3 of 3 nodes run\n/),
+      poll,
+    );
   const runningPlugins = () => answer('-n', 'mq1', 'plugins', 'list', '--enabled');
 
   beforeAll(async () => {
@@ -90,21 +92,21 @@ describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, t
   });
 
   test('a plugin can be enabled', async () => {
-    await answer('-n', 'mq1', 'plugins', 'enable', 'rabbitmq_shovel');
-    expect(await runningPlugins()).toMatch(/\[E\*\] rabbitmq_shovel /);
+    await answer('-n', 'mq1', 'plugins', 'enable', 'rabbitmq_random_exchange');
+    expect(await runningPlugins()).toMatch(/\[E\*\] rabbitmq_random_exchange /);
   });
 
   test.runIf(runsTier('all'))('a new container keeps the plugin, until the file of the project is edited', async () => {
     await compose('up', '-d', '--force-recreate', 'mq1');
     await becomesHealthy();
-    expect(await runningPlugins()).toMatch(/\[E\*\] rabbitmq_shovel /);
+    expect(await runningPlugins()).toMatch(/\[E\*\] rabbitmq_random_exchange /);
     const file = path('enabled_plugins');
     writeFileSync(file, readFileSync(file, 'utf8').replace(']', ',rabbitmq_top]'));
     await compose('restart', 'mq1');
     await becomesHealthy();
     const plugins = await runningPlugins();
     expect(plugins).toMatch(/\[E\*\] rabbitmq_top /);
-    expect(plugins).not.toContain('rabbitmq_shovel');
+    expect(plugins).not.toContain('rabbitmq_random_exchange');
   });
 
   test.runIf(runsTier('all'))(

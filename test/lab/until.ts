@@ -12,6 +12,7 @@ export async function until<T>(
     try {
       const answer = await probe();
       if (answer !== undefined && answer !== false) return answer;
+      reason = '';
     } catch (error) {
       reason = `: ${error instanceof Error ? error.message : String(error)}`;
     }
