@@ -9,7 +9,7 @@ test('an export without queues is completed when the overview does not tell whet
   const server = fakeApi({
     'GET definitions': ['{"queues":[],"bindings":[]}'],
     'GET queues': JSON.stringify(queues),
-    'GET bindings': ({ query }) => (query.columns.includes('routing_key') ? '[]' : []),
+    'GET bindings': ({ query }: { query: { columns: string } }) => (query.columns.includes('routing_key') ? '[]' : []),
     'GET exchanges': [],
   });
   const api = withExportFallback(server, { nodes: undefined, warn: expect.unreachable });
