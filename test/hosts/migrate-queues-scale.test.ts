@@ -35,27 +35,27 @@ function describeRuns(lab: () => Lab): void {
     return { scene, writes, ends };
   }
 
-  async function crashShovelSupervisor(before = async (_: Scene) => {}) {
+  async function sceneWithNodeTool(messages: number) {
     const scene = await new Scene(lab()).open();
     const operator = new Operator(lab(), { hosts: lab().hosts });
     onTestFinished(() => scene.close().finally(() => operator.leave()));
-    await scene.fill('orders', 20);
-    await before(scene);
-    const crash =
-      '[exit(P, kill) || {mirroring, P, _, _} <- supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)].';
-    await toolSays(scene.host, 'eval', crash);
+    await scene.fill('orders', messages);
     return { scene, operator };
   }
 
+  const crash =
+    '[exit(P, kill) || {mirroring, P, _, _} <- supervisor:which_children(rabbit_shovel_dyn_worker_sup_sup)]';
+
   test("move-messages starts a crashed supervisor of shovels, and the user's shovel runs again", async () => {
-    const { scene, operator } = await crashShovelSupervisor(async (scene) => {
-      for (const queue of ['retry', 'archive']) await scene.fill(queue, 0);
-      const uri = `amqp:///${encodeURIComponent(scene.vhost)}`;
-      const shovel = { 'src-uri': uri, 'src-queue': 'retry', 'dest-uri': uri, 'dest-queue': 'archive' };
-      await toolSays(scene.host, 'set_parameter', '-p', scene.vhost, 'shovel', 'own', JSON.stringify(shovel));
-    });
+    const { scene, operator } = await sceneWithNodeTool(20);
+    for (const queue of ['retry', 'archive']) await scene.fill(queue, 0);
+    const uri = `amqp:///${encodeURIComponent(scene.vhost)}`;
+    const shovel = { 'src-uri': uri, 'src-queue': 'retry', 'dest-uri': uri, 'dest-queue': 'archive' };
+    await toolSays(scene.host, 'set_parameter', '-p', scene.vhost, 'shovel', 'own', JSON.stringify(shovel));
+    await toolSays(scene.host, 'eval', `${crash}.`);
     const paused = await operator.run('move-messages', '-p', scene.vhost, 'orders', '--to', 'retry', '--yes');
     expect(paused.stdout + paused.stderr).toContain(`${scene.host.node} had crashed`);
+    expect(paused.stdout + paused.stderr).not.toContain('clear_parameter');
     outputOf('resume', await operator.run('move-messages', 'resume', '--yes'));
     await expect
       .poll(() => scene.client((channel) => channel.checkQueue('archive')), { timeout: 60_000 })
@@ -64,7 +64,8 @@ function describeRuns(lab: () => Lab): void {
   });
 
   test('a crashed supervisor of shovels is started again', async () => {
-    const { scene, operator } = await crashShovelSupervisor();
+    const { scene, operator } = await sceneWithNodeTool(20);
+    await toolSays(scene.host, 'eval', `${crash}.`);
     const paused = await scene.migrate(['run', '-p', scene.vhost, '--state-timeout', 'move-out=10']);
     expect(paused.output).toContain('resume with access to the node tool');
     const { code, stdout, stderr } = await operator.run(
@@ -78,6 +79,22 @@ function describeRuns(lab: () => Lab): void {
     expect(code, stdout + stderr).toBe(0);
     expect(stdout + stderr).toContain(`${scene.host.node} had crashed`);
     expect(bodies(await scene.drain('orders'))).toEqual(numbers(20));
+  });
+
+  test('a run goes on when the supervisors of shovels on all nodes crash during a move', async () => {
+    const { scene, operator } = await sceneWithNodeTool(10_000);
+    const crashLater = `spawn(fun Wait() ->
+      timer:sleep(20),
+      case rabbit_runtime_parameters:list(<<${Buffer.from(scene.vhost).join()}>>, <<"shovel">>) of
+        [] -> Wait();
+        _ -> timer:sleep(100), [spawn(Node, fun() -> ${crash} end) || Node <- [node() | nodes()]]
+      end end).`;
+    await toolSays(scene.host, 'eval', crashLater);
+    const { code, stdout, stderr } = await operator.run('migrate-queues', 'run', '-p', scene.vhost, '--yes');
+    expect(code, stdout + stderr).toBe(0);
+    expect(stdout + stderr).toContain('had crashed');
+    expect(await scene.in('GET', 'parameters/shovel/V')).toEqual([]);
+    expect(new Set(bodies(await scene.drain('orders')))).toEqual(new Set(numbers(10_000)));
   });
 
   test('ten times the queues cost no more requests and rows each', async () => {

@@ -24,11 +24,13 @@ function manyQueues(count: number, { messages = 1, size = 100, shovelLimit = Num
   answers['bindings/shop'] = bindings;
   for (const name of names) answers[`queues/shop/${name}`] = () => ({ name, messages: counts[name] });
   const cost = { requests: 0, rows: 0, shovels: 0, mostShovels: 0 };
+  const shovels = new Set<string>();
   const { request: answer } = run.api;
   const request: typeof answer = async (method, path, options) => {
     if (path.startsWith('parameters/shovel')) {
       if (method === 'PUT' && cost.shovels >= shovelLimit) throw new DataError('component shovel is limited');
-      cost.shovels += method === 'PUT' ? 1 : -1;
+      shovels[method === 'PUT' ? 'add' : 'delete'](path);
+      cost.shovels = shovels.size;
       cost.mostShovels = Math.max(cost.mostShovels, cost.shovels);
     }
     const found = await answer(method, path, options);

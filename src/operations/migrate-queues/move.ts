@@ -52,6 +52,7 @@ export async function moveMessages(
   const stalls = new Stalls();
   const [everMoved, everEmptied, refilled] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const advance = async (): Promise<true | string> => {
+    await shovels.stopDoubtful();
     const [askedAt, active] = [clock.now(), running()];
     await counts.refresh(sourcesOf(active));
     const waiting = moves.filter((move) => lengthOf(move) > 0);

@@ -20,6 +20,8 @@ const leastBytes = sharedBytes / shortShovels;
 export class ShovelPool {
   /** The bytes that each running shovel may hold, by its name. */
   readonly #running: Map<string, number>;
+  /** Their start or deletion failed, but may have taken effect. */
+  readonly #doubtful = new Set<Move>();
   /** The exchanges whose bindings were read back, and that no shovel has used since. */
   #open: Set<string> | undefined;
   #most = shortShovels;
@@ -65,10 +67,17 @@ export class ShovelPool {
 
   /** Their exchanges stay until the clean-up. */
   stop(moves: readonly Move[]): Promise<void> {
-    return changeShovels(this.run, 'stopping shovels', moves, async ({ name }) => {
-      await deleteShovel(this.run, this.route, name);
-      this.#running.delete(name);
+    for (const move of moves) this.#doubtful.add(move);
+    return changeShovels(this.run, 'stopping shovels', moves, async (move) => {
+      await deleteShovel(this.run, this.route, move.name);
+      this.#running.delete(move.name);
+      this.#doubtful.delete(move);
     });
+  }
+
+  /** After a failed request, this makes `has` right again. */
+  async stopDoubtful(): Promise<void> {
+    if (this.#doubtful.size > 0) await this.stop([...this.#doubtful]);
   }
 
   async #prepare(moves: readonly Move[]): Promise<void> {
@@ -88,8 +97,10 @@ export class ShovelPool {
       const { name, source } = move;
       const exchange = exchangeOf(move);
       this.#open?.delete(exchange);
+      this.#doubtful.add(move);
       await putShovel(run.api, { ...route, name, source, exchange, prefetch: prefetchFor(meanSize(move), bytes) });
       this.#running.set(name, bytes);
+      this.#doubtful.delete(move);
     });
   }
 }

@@ -127,7 +127,10 @@ async function giveUpBatch(run: MoveRun): Promise<void> {
     // A batch that ends by itself keeps the count exact, and duplicates nothing.
     for (const end = clock.now() + graceMs; signal.aborted && clock.now() < end; await clock.sleep(200))
       if ((await getParameter(run.api, shovelOf(run))) === undefined) return;
-    await stopShovel(run);
+    await stopShovel(run).catch(async (error: unknown) => {
+      // A failed deletion may have taken effect. A resumed run would then take the batch for complete.
+      if ((await getParameter(run.api, shovelOf(run))) !== undefined) throw error;
+    });
     await run.store({ batch: { ...batch, isSound: false } });
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Locked) throw error;

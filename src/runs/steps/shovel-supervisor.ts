@@ -2,7 +2,7 @@
 // crashes and stays down, and each change of a shovel there gets HTTP 500 (4.0.5).
 
 import { isServerError } from '../../cluster/fallback.js';
-import { CliError } from '../../errors.js';
+import { CliError, Interrupted } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import { linesFromAnyNode } from './broker-calls.js';
 
@@ -12,7 +12,10 @@ const warned = new WeakSet<Engine>();
 export async function reviveShovelSupervisors(engine: Engine, failure: unknown): Promise<void> {
   if (!isServerError(failure)) return;
   const warn = (message: string) => engine.emit({ event: 'warning', message });
-  const revived = await linesFromAnyNode(engine.cluster, expression);
+  const revived = await linesFromAnyNode(engine.cluster, expression).catch((error: unknown) => {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return error;
+  });
   if (!(revived instanceof CliError)) {
     for (const node of revived) warn(`the supervisor of shovels on ${node} had crashed, and was started again`);
   } else if (!warned.has(engine)) {

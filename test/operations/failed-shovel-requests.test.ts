@@ -1,0 +1,52 @@
+// The broker stores or deletes a shovel's parameter first, so a request that fails can have taken effect.
+
+import { expect, test } from 'vitest';
+import { CheckFailed, NotFound, Unavailable } from '../../src/errors.js';
+import { moveMessages as moveQueues } from '../../src/operations/migrate-queues/move.js';
+import { moveMessages } from '../../src/operations/move-messages/procedure.js';
+import { lockedOut } from './migration-scene.js';
+import { MoveScene } from './move-scene.js';
+
+const serverError = () => Object.assign(new Unavailable('HTTP 500'), { why: 'server' });
+
+test.each(['PUT', 'DELETE'])('a migration empties its queue and leaves no shovel after a failed %s', async (method) => {
+  const counts = { orders: 5 };
+  const { run, answers } = lockedOut(counts);
+  // This failure must not replace that of the request.
+  run.engine.cluster.members = () => Promise.reject(new CheckFailed('the user may not list nodes'));
+  let [exists, hasFailed] = [false, false];
+  const failOnce = (at: string) => {
+    if (hasFailed || at !== method) return;
+    hasFailed = true;
+    throw serverError();
+  };
+  answers['PUT parameters/shovel/shop/out'] = () => {
+    exists = true;
+    if (method === 'DELETE' && !hasFailed) counts.orders = 5;
+    failOnce('PUT');
+  };
+  answers['DELETE parameters/shovel/shop/out'] = () => {
+    if (!exists) throw new NotFound('not found');
+    exists = false;
+    failOnce('DELETE');
+  };
+  await run.always('move-out', () =>
+    moveQueues(run, [{ name: 'out', source: 'orders', target: { queue: 'holding' } }]),
+  );
+  expect({ ...counts, exists, hasFailed }).toEqual({ orders: 0, exists: false, hasFailed: true });
+});
+
+test('a resumed move does not count a batch whose shovel went with a failed deletion', async () => {
+  const scene = new MoveScene();
+  const { plan } = await scene.plan();
+  scene.shovel = () => false;
+  scene.beforeRequest = (request) => {
+    if (!scene.temporary.some((path) => path.startsWith('parameters/'))) return;
+    if (request.startsWith('GET queues')) throw new CheckFailed('a reason to pause');
+    if (request.startsWith('DELETE') && scene.stored.delete(request.slice('DELETE '.length))) throw serverError();
+  };
+  await expect(moveMessages.run(scene.engine(plan))).rejects.toThrow('a reason to pause');
+  scene.shovel = (count) => scene.transfer(count);
+  await moveMessages.run(scene.engine(plan));
+  expect([scene.dead.messages, scene.orders.messages]).toEqual([0, 2500]);
+});
