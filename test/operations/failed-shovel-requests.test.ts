@@ -50,3 +50,18 @@ test('a resumed move does not count a batch whose shovel went with a failed dele
   await moveMessages.run(scene.engine(plan));
   expect([scene.dead.messages, scene.orders.messages]).toEqual([0, 2500]);
 });
+
+test('a migration renews the lease of a source while the requests for its shovel fail', async () => {
+  const counts = { orders: 5 };
+  const { run, answers } = lockedOut(counts);
+  let [failures, renewals] = [0, 0];
+  for (const method of ['PUT', 'DELETE'])
+    answers[`${method} parameters/shovel/shop/out`] = () => {
+      [counts.orders, failures] = [5, failures + 1];
+      throw new Unavailable('no answer');
+    };
+  const move = { name: 'out', source: 'orders', target: { queue: 'holding' }, renew: async () => void renewals++ };
+  await expect(run.always('move-in', () => moveQueues(run, [move]))).rejects.toThrow('messages do not leave');
+  expect(failures).toBeGreaterThan(1);
+  expect(renewals).toBe(failures);
+});

@@ -52,7 +52,6 @@ export async function moveMessages(
   const stalls = new Stalls();
   const [everMoved, everEmptied, refilled] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const advance = async (): Promise<true | string> => {
-    await shovels.stopDoubtful();
     const [askedAt, active] = [clock.now(), running()];
     await counts.refresh(sourcesOf(active));
     const waiting = moves.filter((move) => lengthOf(move) > 0);
@@ -72,6 +71,7 @@ export async function moveMessages(
       waiting.flatMap(({ renew }) => renew ?? []),
       (renew) => renew(),
     );
+    await shovels.stopDoubtful();
     await shovels.stop([...emptied, ...stalled]);
     const idle = waiting.filter((move) => !shovels.has(move));
     if (!keepsLinksOut) await shovels.fill(idle, lengthOf);
