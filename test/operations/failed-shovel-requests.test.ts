@@ -1,6 +1,6 @@
 // The broker stores or deletes a shovel's parameter first, so a request that fails can have taken effect.
 
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CheckFailed, NotFound, Unavailable } from '../../src/errors.js';
 import { moveMessages as moveQueues } from '../../src/operations/migrate-queues/move.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
@@ -45,7 +45,9 @@ test('a resumed move does not count a batch whose shovel went with a failed dele
     if (request.startsWith('GET queues')) throw new CheckFailed('a reason to pause');
     if (request.startsWith('DELETE') && scene.stored.delete(request.slice('DELETE '.length))) throw serverError();
   };
-  await expect(moveMessages.run(scene.engine(plan))).rejects.toThrow('a reason to pause');
+  const emit = vi.fn();
+  await expect(moveMessages.run({ ...scene.engine(plan), emit })).rejects.toThrow('a reason to pause');
+  expect(emit).toHaveBeenCalledWith({ event: 'warning', message: expect.stringContaining('supervisor of shovels') });
   scene.shovel = (count) => scene.transfer(count);
   await moveMessages.run(scene.engine(plan));
   expect([scene.dead.messages, scene.orders.messages]).toEqual([0, 2500]);
@@ -61,7 +63,54 @@ test('a migration renews the lease of a source while the requests for its shovel
       throw new Unavailable('no answer');
     };
   const move = { name: 'out', source: 'orders', target: { queue: 'holding' }, renew: async () => void renewals++ };
-  await expect(run.always('move-in', () => moveQueues(run, [move]))).rejects.toThrow('messages do not leave');
+  await expect(run.always('move-out', () => moveQueues(run, [move]))).rejects.toThrow('messages do not leave');
   expect(failures).toBeGreaterThan(1);
   expect(renewals).toBe(failures);
+});
+
+test.each(['stalls', 'is given up'])('a batch that %s is not counted after a kill at its deletion', async (end) => {
+  const scene = new MoveScene();
+  const { plan } = await scene.plan();
+  scene.shovel = () => false;
+  const killed = () => {
+    throw new Error('killed');
+  };
+  scene.beforeRequest = (request) => {
+    if (!scene.temporary.some((path) => path.startsWith('parameters/'))) return;
+    if (end === 'is given up' && request.startsWith('GET queues')) throw new CheckFailed('a reason to pause');
+    if (request.startsWith('DELETE') && scene.stored.delete(request.slice('DELETE '.length)))
+      scene.beforeRequest = killed;
+  };
+  await expect(moveMessages.run(scene.engine(plan))).rejects.toThrow();
+  expect(scene.beforeRequest).toBe(killed);
+  scene.beforeRequest = () => {};
+  scene.shovel = (count) => scene.transfer(count);
+  await moveMessages.run(scene.engine(plan));
+  expect([scene.dead.messages, scene.orders.messages]).toEqual([0, 2500]);
+});
+
+test('federation links are locked out again after the shovel of an empty queue failed to start', async () => {
+  const counts = { orders: 5, mail: 0 };
+  const { run, answers } = lockedOut(counts);
+  run.engine.cluster.members = () => Promise.reject(new CheckFailed('the user may not list nodes'));
+  const shovels = new Set<string>();
+  answers.connections = () =>
+    [...shovels].flatMap((name) => [1, 2].map((end) => ({ vhost: 'shop', name: name + end })));
+  answers['DELETE parameters/shovel/shop/orders'] = () => shovels.delete('orders');
+  answers['vhost-limits'] = [];
+  // A link refills the queue until the virtual host refuses connections.
+  answers['PUT parameters/shovel/shop/orders'] = () => {
+    counts.orders = 5;
+    shovels.add('orders');
+  };
+  answers['PUT vhost-limits/shop/max-connections'] = () => {
+    counts.orders = 0;
+  };
+  answers['PUT parameters/shovel/shop/mail'] = () => {
+    answers['PUT parameters/shovel/shop/mail'] = () => shovels.add('mail');
+    throw serverError();
+  };
+  const moves = Object.keys(counts).map((name) => ({ name, source: name, target: { queue: 'holding' } }));
+  await run.always('move-out', () => moveQueues(run, moves, undefined, { keepsLinksOut: true }));
+  expect(counts.orders).toBe(0);
 });

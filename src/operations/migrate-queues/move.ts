@@ -49,6 +49,7 @@ export async function moveMessages(
   const running = () => moves.filter((move) => shovels.has(move));
   const startedAt = clock.now();
   let [total, fewest, isDone, pauseMs] = [0, Number.POSITIVE_INFINITY, false, 0];
+  let areLinksAdmitted = false;
   const stalls = new Stalls();
   const [everMoved, everEmptied, refilled] = [new Set<string>(), new Set<string>(), new Set<string>()];
   const advance = async (): Promise<true | string> => {
@@ -75,9 +76,11 @@ export async function moveMessages(
     await shovels.stop([...emptied, ...stalled]);
     const idle = waiting.filter((move) => !shovels.has(move));
     if (!keepsLinksOut) await shovels.fill(idle, lengthOf);
-    else if (idle.length > 0) {
+    else if (idle.length > 0 || (areLinksAdmitted && waiting.length > 0)) {
       await shovels.stop(running());
+      areLinksAdmitted = true;
       await admitOnly(run, moves.length, () => shovels.startAll(moves));
+      areLinksAdmitted = false;
     }
     const left = sum(waiting.map(lengthOf));
     // Dead letters may have filled a queue while it waited, so progress counts from its first move.

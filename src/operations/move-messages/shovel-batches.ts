@@ -77,7 +77,10 @@ async function countReady(run: MoveRun): Promise<number> {
 async function endBatch(run: MoveRun, pace: Pace, target: string, { size, isSound }: Batch): Promise<void> {
   const startedAt = run.engine.clock.now();
   const end = await awaitShovel(run);
-  if (end !== 'complete') await stopShovel(run);
+  if (end !== 'complete') {
+    await run.save({ batch: { size, isSound: false } });
+    await stopShovel(run);
+  }
   pace.sent(target, size);
   let [queue] = await run.queues(target);
   if (size >= run.left && hasLateRoom(queue)) {
@@ -112,7 +115,10 @@ async function awaitShovel(run: MoveRun): Promise<'complete' | 'source empty' | 
   }
 }
 
-/** The messages that the shovel holds return to the source. */
+/**
+ * The messages that the shovel holds return to the source. Store the batch as not sound first: a resumed run takes a
+ * sound batch without a shovel for complete.
+ */
 const stopShovel = (run: MoveRun): Promise<boolean> => isFound(deleteParameter(run.api, shovelOf(run)));
 
 /** After Ctrl-C, a shovel gets this many ms to complete its batch. */
@@ -127,11 +133,12 @@ async function giveUpBatch(run: MoveRun): Promise<void> {
     // A batch that ends by itself keeps the count exact, and duplicates nothing.
     for (const end = clock.now() + graceMs; signal.aborted && clock.now() < end; await clock.sleep(200))
       if ((await getParameter(run.api, shovelOf(run))) === undefined) return;
-    await stopShovel(run).catch(async (error: unknown) => {
-      // A failed deletion may have taken effect. A resumed run would then take the batch for complete.
-      if ((await getParameter(run.api, shovelOf(run))) !== undefined) throw error;
-    });
     await run.store({ batch: { ...batch, isSound: false } });
+    await stopShovel(run).catch(async (error: unknown) => {
+      // A failed deletion may have taken effect.
+      if ((await getParameter(run.api, shovelOf(run))) !== undefined) throw error;
+      await reviveShovelSupervisors(run.engine, error);
+    });
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Locked) throw error;
     const { name, vhost } = shovelOf(run);
