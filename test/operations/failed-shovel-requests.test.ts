@@ -110,7 +110,9 @@ test('federation links are locked out again after the shovel of an empty queue f
     answers['PUT parameters/shovel/shop/mail'] = () => shovels.add('mail');
     throw serverError();
   };
+  const warn = vi.spyOn(run, 'warn');
   const moves = Object.keys(counts).map((name) => ({ name, source: name, target: { queue: 'holding' } }));
   await run.always('move-out', () => moveQueues(run, moves, undefined, { keepsLinksOut: true }));
   expect(counts.orders).toBe(0);
+  expect(warn).not.toHaveBeenCalledWith(expect.stringContaining('has not become shorter'));
 });
