@@ -89,6 +89,26 @@ test.each(['stalls', 'is given up'])('a batch that %s is not counted after a kil
   expect([scene.dead.messages, scene.orders.messages]).toEqual([0, 2500]);
 });
 
+test.each([
+  ['PUT', 'Resume or abort'],
+  ['DELETE', 'clear_parameter'],
+])('a pause whose %s fails leaves the shovel, and advises: %s', async (method, advice) => {
+  const scene = new MoveScene();
+  const { plan } = await scene.plan();
+  scene.shovel = () => false;
+  let isPausing = false;
+  scene.beforeRequest = (request) => {
+    if (isPausing && request.startsWith(method)) throw serverError();
+    if (scene.batches.length === 0 || !request.startsWith('GET queues')) return;
+    isPausing = true;
+    throw new CheckFailed('a reason to pause');
+  };
+  const emit = vi.fn();
+  await expect(moveMessages.run({ ...scene.engine(plan), emit })).rejects.toThrow('a reason to pause');
+  expect(scene.temporary).toContainEqual(expect.stringMatching(/^parameters/));
+  expect(emit).toHaveBeenCalledWith({ event: 'warning', message: expect.stringContaining(advice) });
+});
+
 test('federation links are locked out again after the shovel of an empty queue failed to start', async () => {
   const counts = { orders: 5, mail: 0 };
   const { run, answers } = lockedOut(counts);

@@ -142,7 +142,10 @@ async function giveUpBatch(run: MoveRun): Promise<void> {
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Locked) throw error;
     const { name, vhost } = shovelOf(run);
-    const message = `shovel ${name} may still move its batch: ${error.message}\nTo stop it: ${commandToType('clear_parameter', ['shovel', name], { vhost })}`;
+    const next = run.progress.batch?.isSound
+      ? 'Resume or abort the move. If you delete the shovel, a resume counts its batch as moved.'
+      : `To stop it: ${commandToType('clear_parameter', ['shovel', name], { vhost })}`;
+    const message = `shovel ${name} may still move its batch: ${error.message}\n${next}`;
     run.engine.emit({ event: 'warning', message });
   }
 }
