@@ -63,7 +63,7 @@ test('a migration renews the lease of a source while the requests for its shovel
       throw new Unavailable('no answer');
     };
   const move = { name: 'out', source: 'orders', target: { queue: 'holding' }, renew: async () => void renewals++ };
-  await expect(run.always('move-out', () => moveQueues(run, [move]))).rejects.toThrow('messages do not leave');
+  await expect(run.always('move-in', () => moveQueues(run, [move]))).rejects.toThrow('messages do not leave');
   expect(failures).toBeGreaterThan(1);
   expect(renewals).toBe(failures);
 });
