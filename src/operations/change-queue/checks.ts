@@ -141,7 +141,7 @@ function changeFindings(
     ...about(
       'warning',
       becoming('classic'),
-      'a classic queue has no replicas, and is unavailable while its node is down',
+      'a classic queue has no replicas, is unavailable while its node is down, and loses transient messages at a restart',
     ),
     ...about(
       'warning',

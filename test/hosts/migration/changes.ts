@@ -109,12 +109,13 @@ export function describeChanges(lab: () => Lab): void {
       const args = { 'x-queue-type': 'quorum', 'x-message-ttl': 300_000, 'x-expires': 310_000, 'x-delivery-limit': 5 };
       await scene.fill('delay_300000', 30, { args });
       await scene.fill('single', 30, { args: { 'x-queue-type': 'quorum', 'x-single-active-consumer': true } });
-      await until(
-        'the statistics',
-        async () => (await scene.in<Queue>('GET', 'queues/V/delay_300000')).consumers === 0,
-      );
+      // The first statistics can show the queue empty, and an empty queue may expire.
+      await until('the statistics', async () => {
+        const { consumers, messages } = await scene.in<Queue>('GET', 'queues/V/delay_300000');
+        return consumers === 0 && messages === 30;
+      });
       outage('quorum to classic', await typeAdvice('health'));
-      await ends(0, 'single', '--queue-type', 'classic');
+      expect((await ends(0, 'single', '--queue-type', 'classic')).output).toContain('loses transient messages');
       await declare('delay_300000', { 'x-message-ttl': 300_000, 'x-expires': 310_000 });
       for (const queue of ['delay_300000', 'single']) expect(bodies(await scene.drain(queue))).toEqual(numbers(30));
     },
