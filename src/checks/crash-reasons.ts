@@ -111,4 +111,5 @@ function shorten(text: string): string {
   return `${closed.replace(/[^\s,]*$/, '')}…`;
 }
 
-const saysNothing = /^(?:|normal|shutdown|stopped|reached_max_restart_intensity)$/;
+/** Helper programs end with `{port_died,normal}` when systemd stops a booting broker. */
+const saysNothing = /^(?:|normal|shutdown|stopped|reached_max_restart_intensity|\{port_died,normal\})$/;

@@ -45,6 +45,10 @@ test.each([
   expect(textsIn(logged(report))).toEqual([reason]);
 });
 
+test('leaves out the helper programs that a stop has ended', () => {
+  expect(textsIn(logged('    reason: {port_died,normal}'))).toEqual([]);
+});
+
 test('finds any reason below any supervisors', () => {
   const wrappers = fc.array(fc.constantFrom('{shutdown,%}', '{failed_to_start_child,sup,\n      %}', '{error,%}'), {
     maxLength: 12,

@@ -209,6 +209,14 @@ describe('damaged Raft data', () => {
       damagedDataIn(log.replaceAll('quorum_queues', system).replaceAll('wal_checksum_validation_failure', reason)),
     ).toBe(found);
   });
+
+  it('is not assumed after a boot that was stopped, because the data may have been replaced', () => {
+    const stopped = 'BOOT FAILED\nException during startup:\nexit:terminating'.replace(
+      /^/gm,
+      '2027-01-02 02:57:15.152226+00:00 [error] <0.156.0> ',
+    );
+    expect(damagedDataIn(log + stopped)).toBeUndefined();
+  });
 });
 
 it.each(['3.13.7-waiting', '4.2.5-waiting', '3.13.7-paused', '3.13.7-cut-off', '4.2.5-cut-off'])(

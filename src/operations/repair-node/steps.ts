@@ -79,8 +79,9 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   await awaitEarlierStop(context);
   const now = await diagnoseNode(engine.cluster, member.name);
   if (remedy === 'restart' && now?.cause === 'stopped') return;
-  // A stop in the middle of a boot can push the damage out of the end of the log.
+  // A stop in the middle of a boot can push the damage out of the end of the log, or fail that boot in another way.
   if (cause === 'damaged-data' && now?.cause === 'stopped') return;
+  if (cause === 'damaged-data' && now?.cause === 'boot-failure' && (await isStoppedByRun(context))) return;
   // An abort would forget the replicas that an earlier attempt has removed.
   if (cause === 'damaged-data' && now?.cause === cause && now.remedy === undefined)
     throw new Paused('gate', 'the other members have no majority', { hint: 'Start them, then resume.' });
@@ -92,6 +93,11 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   }
   if (remedy === 'restart' && !isDown(await member.service.probe())) await saveOwnDefinitions(context);
 });
+
+async function isStoppedByRun({ engine, member }: NodeContext): Promise<boolean> {
+  const { state } = await member.launcher.state(jobName(engine, 'stop', member.name));
+  return state !== 'absent' && isDown(await member.service.probe());
+}
 
 /** The stop job outlives an interrupted run, and a broker that is stopping has no diagnosis. */
 export function awaitEarlierStop({ engine, member, plan, wait }: NodeContext): Promise<void> {

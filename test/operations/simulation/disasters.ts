@@ -18,7 +18,8 @@ function addOrders({ world }: Scene): SimulatedQueue {
   return orders;
 }
 
-export function openDamagedLog(): Scene {
+/** `laterLog` returns what the node has logged since its failed boot. */
+export function openDamagedLog(laterLog = () => ''): Scene {
   const repair = { cause: 'damaged-data', remedy: 'rebuild-all', message: '', evidence: [] } as const;
   const scene = openScene({ options: { kind: 'repair-node', nodes: [broken], overrides: [], repair } });
   const orders = addOrders(scene);
@@ -31,7 +32,7 @@ export function openDamagedLog(): Scene {
   };
   ownScripts.set(scene.world, [
     [repairScript('set-aside'), setAside],
-    ['earlier_reasons', (_, node) => ({ stdout: node.name === broken ? failedBoot : '' })],
+    ['earlier_reasons', (_, node) => ({ stdout: node.name === broken ? failedBoot + laterLog() : '' })],
     ...scriptsOf('partitioned'),
   ]);
   return scene;
