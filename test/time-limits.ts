@@ -1,5 +1,6 @@
 // The machine may be busy, so these limits only end a test that hangs. No test sets an upper limit on an elapsed time,
-// except those of upgrades under traffic, which take a long gap between confirms for an outage.
+// except those of upgrades under traffic, which take a long gap between confirms for an outage. Where a test needs a
+// `--timeout` to expire for one node, the other nodes must still answer within it.
 
 export const timeLimits = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 60_000 } } };
 

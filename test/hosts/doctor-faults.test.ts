@@ -31,9 +31,9 @@ withLab('trixie', 'doctor with faults in ports, disks and machines', (lab: () =>
   const sh = async (host: LabHost, line: string) => outputOf(line, await host.run(['sh', '-ec', line]));
 
   /** Runs doctor on the second node with these settings, and returns its failures and warnings. */
-  const doctor = async (api = {}, ssh = {}) => {
-    const operator = new Operator(lab(), { hosts: [first, second], api, ssh });
-    const { code, stdout } = await operator.run('doctor', '--json', '--timeout', '4', second.node);
+  const doctor = async (api = {}, timeout = '60') => {
+    const operator = new Operator(lab(), { hosts: [first, second], api });
+    const { code, stdout } = await operator.run('doctor', '--json', '--timeout', timeout, second.node);
     operator.leave();
     const [node] = (JSON.parse(stdout) as { nodes: { first: Item | null; branches: { items: Item[] }[] }[] }).nodes;
     const items = (node?.branches ?? []).flatMap((branch) => branch.items);
@@ -53,7 +53,7 @@ withLab('trixie', 'doctor with faults in ports, disks and machines', (lab: () =>
     );
     await closePort(first.name, 25672);
     await closePort(second.name, 15672);
-    const { first: reason, failed } = await doctor();
+    const { first: reason, failed } = await doctor({}, '4');
     expect({ reason, failed }).toEqual({
       reason: first.node,
       failed: [

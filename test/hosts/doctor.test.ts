@@ -27,7 +27,8 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
   afterAll(() => lab().heal());
 
   const doctor = async (...argv: readonly string[]) => {
-    const { code, stdout } = await operator.run('doctor', '--json', '--timeout', '4', second.node, ...argv);
+    const limit = argv.includes('--timeout') ? [] : ['--timeout', '60'];
+    const { code, stdout } = await operator.run('doctor', '--json', ...limit, second.node, ...argv);
     const [node] = (JSON.parse(stdout) as { nodes: { first: Item | null; branches: { items: Item[] }[] }[] }).nodes;
     const items = (node?.branches ?? []).flatMap((branch) => branch.items);
     const bad = items.filter(({ state }) => state === 'failed').map(({ name, says }) => `${name}: ${says}`);
@@ -126,7 +127,7 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
 
   test.runIf(runsTier('all'))('reports a broken link between nodes as the first thing to fix', async () => {
     await second.partitionFrom([first]);
-    const { first: reason, bad } = await doctor().finally(() => lab().heal());
+    const { first: reason, bad } = await doctor('--timeout', '4').finally(() => lab().heal());
     expect(reason).toBe(first.node);
     expect(bad[0]).toContain(`(${first.address}) cannot be reached at port 4369`);
   });

@@ -60,6 +60,6 @@ export const conventionRows: readonly Row[] = [
   { argv: ['list_users', '--formatter', 'nonsense'] },
   { argv: ['list_users', '--timeout', '0'] },
   { argv: ['list_vhosts', '--timeout', '0', '--formatter', 'json'] },
-  { argv: ['list_users', '--timeout', '5'] },
-  { argv: ['list_users', '-t', '5', '-s'] },
+  { argv: ['list_users', '--timeout', '90'] },
+  { argv: ['list_users', '-t', '90', '-s'] },
 ];

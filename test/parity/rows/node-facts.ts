@@ -93,10 +93,10 @@ export const nodeFactRows: readonly Row[] = [
   ...overHttpSince('3.8.10', [
     ofUpgrade('await_online_quorum_plus_one'),
     ofUpgrade('await_online_quorum_plus_one', '--formatter', 'json'),
-    ofUpgrade('await_online_quorum_plus_one', '-t', '5'),
+    ofUpgrade('await_online_quorum_plus_one', '-t', '90'),
     ofUpgrade('await_online_quorum_plus_one', '--dry-run'),
     { ...ofUpgrade('await_online_synchronized_mirror'), until: '4.0.0' },
-    { ...ofUpgrade('await_online_synchronized_mirror', '-t', '5', '--formatter', 'json'), until: '4.0.0' },
+    { ...ofUpgrade('await_online_synchronized_mirror', '-t', '90', '--formatter', 'json'), until: '4.0.0' },
   ]),
   {
     ...ofUpgrade('await_online_synchronized_mirror'),

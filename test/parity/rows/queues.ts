@@ -65,7 +65,7 @@ const inMainVhost: readonly Row[] = [
   list('name', '--offline'),
   list('name', '--online', '--offline'),
   list('name', '--local'),
-  list('name', '--timeout', '7'),
+  list('name', '--timeout', '90'),
   list('name', '--timeout', '0'),
 ];
 

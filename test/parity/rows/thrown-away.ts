@@ -34,7 +34,7 @@ const withoutNode: readonly Row[] = [
   ...[['ping'], ['list_users'], ['list_queues', '--formatter', 'json']],
   ...[
     ['set_cluster_name', 'nobody'],
-    ['await_startup', '-t', '2'],
+    ['await_startup', '-t', '90'],
   ],
 ].map((argv) => ({ argv, name: `${argv.join(' ')} where no node runs`, asksTool: true, code: 69 }));
 
