@@ -62,19 +62,22 @@ it.each([openDamagedLog, openDeadReplica])(
 
 it.each([
   ['exit:terminating', 'set-aside', 0],
-  ['exit:noproc', 'set-aside', 0],
-  ['error:eacces', 'gate', 75],
-] as const)('accepts another boot failure only after its own stop: %s in %s', async (reason, killedIn, code) => {
-  let log = '';
-  const scene = opened(openDamagedLog(() => log));
-  await scene.use('run', { killedIn });
-  log = `BOOT FAILED\nException during startup:\n${reason}`.replace(
-    /^/gm,
-    '2027-01-02 02:57:15.152226+00:00 [error] <0.156.0> ',
-  );
-  expect((await scene.use('resume --take-over')).code, endedOf(scene)).toBe(code);
-  expect([scene.world.queues[0]?.members.length, scene.world.violations]).toEqual([3, []]);
-});
+  ['exit:terminating', 'gate', 75],
+  ['error:eacces', 'prove-down', 75],
+] as const)(
+  'accepts another boot failure only if its own stop explains it: %s in %s',
+  async (reason, killedIn, code) => {
+    let log = '';
+    const scene = opened(openDamagedLog(() => log));
+    await scene.use('run', { killedIn });
+    log = `BOOT FAILED\nException during startup:\n${reason}`.replace(
+      /^/gm,
+      '2027-01-02 02:57:15.152226+00:00 [error] <0.156.0> ',
+    );
+    expect((await scene.use('resume --take-over')).code, endedOf(scene)).toBe(code);
+    expect([scene.world.queues[0]?.members.length, scene.world.violations]).toEqual([3, []]);
+  },
+);
 
 describe('a lost majority', () => {
   it.each([

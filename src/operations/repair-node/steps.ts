@@ -79,9 +79,9 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   await awaitEarlierStop(context);
   const now = await diagnoseNode(engine.cluster, member.name);
   if (remedy === 'restart' && now?.cause === 'stopped') return;
-  // A stop in the middle of a boot can push the damage out of the end of the log, or fail that boot in another way.
+  // A stop in the middle of a boot can push the damage out of the end of the log, or fail it with `terminating`.
   if (cause === 'damaged-data' && now?.cause === 'stopped') return;
-  if (cause === 'damaged-data' && now?.cause === 'boot-failure' && (await isStoppedByRun(context))) return;
+  if (cause === 'damaged-data' && now?.problem.endsWith(': terminating') && (await isStoppedByRun(context))) return;
   // An abort would forget the replicas that an earlier attempt has removed.
   if (cause === 'damaged-data' && now?.cause === cause && now.remedy === undefined)
     throw new Paused('gate', 'the other members have no majority', { hint: 'Start them, then resume.' });
