@@ -1,5 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { readFile, stat, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,7 +8,7 @@ import { ConfigError, Unavailable } from '../../src/errors.js';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { sayHello } from './hello.js';
-import { freePort, me, noSshd, Scratch, type Sshd } from './sshd.js';
+import { eventually, freePort, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
   let scratch: Scratch;
@@ -22,9 +23,7 @@ describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSsh
     inner = await scratch.start('two', ['LogLevel VERBOSE']);
     agentSocket = scratch.path('agent');
     agent = spawn('ssh-agent', ['-D', '-a', agentSocket], { stdio: 'ignore' });
-    for (let attempt = 0; attempt < 50 && !(await stat(agentSocket).catch(() => undefined)); attempt += 1) {
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    expect(await eventually(() => existsSync(agentSocket))).toBe(true);
   });
   afterAll(async () => {
     agent?.kill();

@@ -63,7 +63,7 @@ it('keeps only the beginning of endless noise', () => {
 it('looks for the same marks that the shell writes', () => {
   const mark = newMark();
   const [program = '', ...words] = markedArgv(['printf', '%s', 'no end of line'], mark);
-  const { output, own } = read(mark, execFileSync(program, words), [7]);
+  const { output, own } = read(mark, execFileSync(program, words, { stdio: 'pipe' }), [7]);
   expect(own.toString()).toBe('no end of line');
   expect(output.ids).toEqual({ leader: expect.any(Number), command: expect.any(Number) });
 });

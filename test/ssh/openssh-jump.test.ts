@@ -69,7 +69,8 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
       const configFile = await config('both', 'ProxyJump bastion');
       bastion.log = '';
       expect(await hello({ host: 'target', configFile, jump: 'none' })).toBe('hello\n');
-      expect(bastion.log).toBe('');
+      // The end of an earlier connection may still be logged.
+      expect(bastion.log).not.toContain('Accepted publickey');
     });
 
     it('connects directly to a jump host that is set for every host', async () => {
@@ -83,14 +84,17 @@ describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped
 
   it('keeps the connection open at Ctrl-C to end the remote command', async () => {
     const configFile = await config('both', 'ProxyJump bastion');
+    const jumps = () => processesWith('-W [127.0.0.1]').filter((line) => line.includes(configFile));
+    await expect.poll(jumps).toEqual([]); // those of earlier tests
     const host = await bySsh({ host: 'target', configFile });
     const abort = new AbortController();
     const running = host.run(['sleep', '4718.1'], { signal: abort.signal });
-    expect(await eventually(() => processesWith('sleep 4718.1').length > 0)).toBe(true);
+    // The local ssh has the same words among its arguments.
+    await expect.poll(() => processesWith('sleep 4718.1').join('\n')).toMatch(/^ *\d+ sleep /m);
     // No new login is possible, so the command must be ended over the existing connection.
     await writeFile(`${bastion.directory}/authorized_keys`, '');
     // Ctrl-C reaches every process in the terminal's foreground.
-    const inForeground = processesWith('-W [127.0.0.1]').filter((line) => line.includes(configFile));
+    const inForeground = jumps();
     expect(inForeground).not.toEqual([]);
     for (const line of inForeground) process.kill(Number.parseInt(line, 10), 'SIGINT');
     abort.abort();

@@ -116,7 +116,7 @@ export class Sshd {
   }
 
   async listening(): Promise<void> {
-    for (let attempt = 0; attempt < 100; attempt += 1) {
+    while (this.child.exitCode === null && this.child.signalCode === null) {
       if (await accepts(this.port)) return;
       await new Promise((resolve) => setTimeout(resolve, 30));
     }
@@ -155,7 +155,7 @@ export function processesWith(word: string): string[] {
   return all.split('\n').filter((line) => line.includes(word));
 }
 
-/** Waits up to two seconds for the condition. */
+/** Waits up to a minute for the condition. */
 export async function eventually(condition: () => boolean): Promise<boolean> {
   for (let attempt = 0; attempt < 1200; attempt += 1) {
     if (condition()) return true;
