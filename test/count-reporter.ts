@@ -15,8 +15,10 @@ export default class CountReporter implements Reporter {
     const failures = errors.map((error) => `outside of tests: ${(error as Error).message}`);
     const differences = new Set<number>();
     for (const module of modules) {
-      if (module.state() === 'failed' && module.errors().length > 0) failed++;
-      for (const error of module.errors()) failures.push(`${module.relativeModuleId}: ${error.message}`);
+      for (const suite of [module, ...module.children.allSuites()]) {
+        if (suite.state() === 'failed' && suite.errors().length > 0) failed++;
+        for (const error of suite.errors()) failures.push(`${module.relativeModuleId}: ${error.message}`);
+      }
       for (const test of module.children.allTests()) {
         const { state, errors: thrown = [] } = test.result();
         const { parity, difference } = test.meta();

@@ -18,9 +18,19 @@ export default class ProgressReporter extends DefaultReporter {
     if (module.state() === 'failed') {
       this.failed++;
       this.log(`failed: ${module.relativeModuleId}`);
+      // A run that is ended early never prints its summary.
+      for (const failure of failuresOf(module)) this.log(`  ${failure.replace(/\s+/g, ' ').slice(0, 600)}`);
     }
     if (this.isTTY || Date.now() - this.printedAt < 30_000) return;
     this.printedAt = Date.now();
     this.log(`${this.ended} of ${this.files} files have run, ${this.failed} failed`);
   }
+}
+
+/** The errors of a file, of the hooks of its suites, and of its tests. */
+function failuresOf(module: TestModule): string[] {
+  return [
+    ...[module, ...module.children.allSuites()].flatMap((suite) => suite.errors().map((error) => error.message)),
+    ...[...module.children.allTests('failed')].map((test) => `${test.fullName}: ${test.result().errors?.[0]?.message}`),
+  ];
 }
