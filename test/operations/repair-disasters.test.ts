@@ -61,12 +61,13 @@ it.each([openDamagedLog, openDeadReplica])(
 );
 
 it.each([
-  ['exit:terminating', 'set-aside', 0],
-  ['exit:terminating', 'gate', 75],
-  ['error:eacces', 'prove-down', 75],
+  ['exit:terminating', 'set-aside', 0, undefined],
+  ['exit:terminating', 'gate', 75, 'Abort this run'],
+  ['error:eacces', 'prove-down', 75, 'Abort this run'],
+  ['error:eacces', 'set-aside', 75, 'Do not abort'],
 ] as const)(
-  'accepts another boot failure only if its own stop explains it: %s in %s',
-  async (reason, killedIn, code) => {
+  'pauses at another boot failure, except an interrupted boot after its stop: %s in %s',
+  async (reason, killedIn, code, advice) => {
     let log = '';
     const scene = opened(openDamagedLog(() => log));
     await scene.use('run', { killedIn });
@@ -75,6 +76,11 @@ it.each([
       '2027-01-02 02:57:15.152226+00:00 [error] <0.156.0> ',
     );
     expect((await scene.use('resume --take-over')).code, endedOf(scene)).toBe(code);
+    if (advice) {
+      expect(endedOf(scene)).toContain(advice);
+      log = '';
+      expect((await scene.use('resume')).code, endedOf(scene)).toBe(0);
+    }
     expect([scene.world.queues[0]?.members.length, scene.world.violations]).toEqual([3, []]);
   },
 );

@@ -4,7 +4,13 @@ import { commandToType, say } from '../../advice.js';
 import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { isOnlyOn, type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
+import {
+  isOnlyOn,
+  listRecordedCopies,
+  type QueueCopies,
+  queueKey,
+  queueTitle,
+} from '../../checks/survey/queue-copies.js';
 import { counted } from '../../format/prose.js';
 import { askQueues } from '../../queues/ask-queues.js';
 import { Paused } from '../../runs/engine/engine.js';
@@ -37,6 +43,12 @@ export async function removeAllReplicas(context: Context): Promise<void> {
       hint: 'It may have run since. Abort this run, and plan again.',
     });
   await removeReplicas(context);
+}
+
+export async function hasRemovedReplicas({ engine, member }: Context): Promise<boolean> {
+  const planned = new Set(engine.plan.replicas);
+  const queues = await engine.fromPeers(member, listRecordedCopies);
+  return queues.some((queue) => planned.has(queueKey(queue)) && !queue.members.includes(member.name));
 }
 
 /** Removes the planned replicas of a stopped node, or those among `only`. Throws Paused if a queue needs its replica. */

@@ -32,6 +32,7 @@ import {
   awaitCoordinator,
   coordinatorKey,
   electEmptiedQueues,
+  hasRemovedReplicas,
   removeAllReplicas,
   removeDeadReplicas,
 } from './rebuild-replicas.js';
@@ -88,7 +89,10 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   if (now === undefined || now.cause !== cause || now.remedy !== remedy) {
     throw new Paused('gate', `the diagnosis has changed: ${member.name} ${now?.problem ?? 'shows no incident'}`, {
       node: member.name,
-      hint: 'Abort this run, and plan again.',
+      hint:
+        remedy === 'rebuild-all' && (await hasRemovedReplicas(context))
+          ? 'Do not abort: a new repair would not add the replicas that this run has removed. If the broker cannot start, correct that cause and start it once. If it runs, stop it. Then resume.'
+          : 'Abort this run, and plan again.',
     });
   }
   if (remedy === 'restart' && !isDown(await member.service.probe())) await saveOwnDefinitions(context);
