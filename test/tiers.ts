@@ -53,6 +53,7 @@ export const sweepFiles = [
   'hosts/forget-offline.test.ts',
   'hosts/generate.test.ts',
   'hosts/generated-cluster.test.ts',
+  'hosts/interrupted-replicas.test.ts',
   'hosts/join-refusals.test.ts',
   'hosts/keepalived.test.ts',
   'hosts/lifecycle.test.ts',

@@ -5,6 +5,7 @@ import { CliError, Interrupted, Locked } from '../../errors.js';
 import { changeEach } from '../engine/change-each.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.js';
+import { cleanUpInterruptedChanges } from './interrupted-changes.js';
 
 type ReplicaChange = 'add' | 'delete';
 
@@ -34,7 +35,8 @@ export async function changeReplicas(
     }
     if (changed.size > 0) context.report(`${verbs[change]} replicas: ${changed.size} of ${copies.length}`);
   }
-  return failures;
+  const obstacles = await cleanUpInterruptedChanges(context, failures);
+  return failures.map(({ queue, message }) => ({ queue, message: obstacles.get(queue) ?? message }));
 }
 
 /** Deletes these queues through a peer, and returns the failures. Throws the errors of `callInBatches`. */
