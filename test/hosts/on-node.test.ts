@@ -4,7 +4,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import { Operator } from './operator.js';
-import { untilGone, untilRunning, Watched } from './processes.js';
+import { untilGone, Watched } from './processes.js';
 
 withLab('bookworm', 'on-node', (lab: () => Lab) => {
   let first: LabHost;
@@ -85,7 +85,8 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
     const command = new Watched(
       operator.onTerminal('on-node', '-n', first.node, '--', 'rabbitmq-diagnostics', 'log_tail_stream'),
     );
-    await untilRunning(first, 'log_tail_stream');
+    // The host can lose a Ctrl-C that arrives while the tool starts, as with plain ssh.
+    await command.says('Streaming logs');
     command.child.stdin.write('\u0003');
     await command.ended;
     await untilGone(first, 'log_tail_stream');
