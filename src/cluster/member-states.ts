@@ -1,0 +1,71 @@
+import { commandToType, startAdvice } from '../advice.js';
+import { checkAlarms } from '../api/health.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
+import type { ClusterNode } from '../api/nodes.js';
+import { expectList } from '../api/shapes.js';
+import { asUnknown } from '../errors.js';
+
+/** The members as the answering node sees them. All lists have sorted node names. */
+export interface MemberStates {
+  readonly members: readonly string[];
+  /** Down, or cut off from the answering node: HTTP cannot tell which. */
+  readonly missing: readonly string[];
+  /**
+   * The members whose Mnesia database is apart from that of most others, also after the network has returned. It comes
+   * from the statistics, so it is some seconds late, and undefined without them.
+   */
+  readonly split: readonly string[] | undefined;
+  /** The members with a memory or disk alarm; undefined if the server does not tell. */
+  readonly alarmed: readonly string[] | undefined;
+}
+
+/**
+ * Asks for the members in two requests. Returns undefined if they are unknown: no node answers within the deadline (ms),
+ * as in the first minute of a partition, or the user lacks the tag monitoring. Throws only Interrupted.
+ */
+export async function readMemberStates(
+  api: ManagementApi,
+  limits: Pick<RequestOptions, 'deadline' | 'signal'> = {},
+): Promise<MemberStates | undefined> {
+  const options = { deadline: 30_000, ...limits };
+  const [rows, alarms] = await Promise.all([
+    api
+      .request('GET', path`nodes`, { ...options, query: { columns: 'name,running,partitions' } })
+      .then((answer) => expectList<ClusterNode>(api, answer))
+      .catch(asUnknown),
+    checkAlarms({ ...api, url: api.url, request: (method, check) => api.request(method, check, options) }).catch(
+      asUnknown,
+    ),
+  ]);
+  if (rows === undefined || !rows.some(({ running }) => running)) return undefined;
+  return {
+    members: namesOf(rows),
+    missing: namesOf(rows.filter(({ running }) => !running)),
+    split: splitOff(rows),
+    alarmed: alarms && [...new Set(alarms.map(({ node }) => String(node)))].toSorted(),
+  };
+}
+
+const namesOf = (rows: readonly ClusterNode[]): readonly string[] => rows.map(({ name }) => name ?? '').toSorted();
+
+/** Often only one side reports a partition. The members that are apart from the most others form the smaller side. */
+function splitOff(rows: readonly ClusterNode[]): readonly string[] | undefined {
+  if (rows.length === 1) return [];
+  if (rows.every(({ partitions }) => partitions === undefined)) return undefined;
+  const reports = (one: ClusterNode, other: ClusterNode) => one.running && one.partitions?.includes(other.name ?? '');
+  const counts = rows.map((one) => rows.filter((other) => reports(one, other) || reports(other, one)).length);
+  const most = Math.max(1, ...counts);
+  return namesOf(rows.filter((_row, index) => counts[index] === most));
+}
+
+/** Returns a sentence for each missing member and one for a partition, each with the command that mends it. */
+export function describeMemberFaults({ missing, split = [] }: Pick<MemberStates, 'missing' | 'split'>): string[] {
+  const apart = split.filter((name) => !missing.includes(name));
+  const lines = missing.map((name) => `${name} is down or cut off. ${startAdvice(name, 'If it is down, start it')}`);
+  if (apart.length === 0) return lines;
+  const remedy =
+    apart.length === 1
+      ? `To end the partition: ${commandToType('repair-node', apart)}`
+      : `To see which side to repair: ${commandToType('doctor')}`;
+  return [...lines, `A partition has split ${apart.join(', ')} from other members. ${remedy}`];
+}

@@ -1,0 +1,45 @@
+import { expect, it } from 'vitest';
+import { ApiRefused } from '../../src/api/errors.js';
+import { describeMemberFaults, readMemberStates } from '../../src/cluster/member-states.js';
+import { TimedOut } from '../../src/errors.js';
+import { fakeApi } from '../commands/fakes.js';
+
+const up = (name: string, partitions?: string[]) => ({ name, running: true, partitions });
+const read = (nodes: unknown, alarms: unknown = { status: 'ok' }) =>
+  readMemberStates(fakeApi({ 'GET nodes': nodes, 'GET health/checks/alarms': alarms }));
+
+it('names missing members and alarms', async () => {
+  const answer = { status: 'failed', alarms: [{ node: 'b', resource: 'disk' }] };
+  const nodes = [up('b', []), { name: 'a', running: false }];
+  expect(await read(nodes, new ApiRefused('alarms', { status: 503, answer }))).toEqual({
+    members: ['a', 'b'],
+    missing: ['a'],
+    split: [],
+    alarmed: ['b'],
+  });
+});
+
+it.each([
+  [[up('a', ['b', 'c']), up('b', []), up('c', [])], ['a']],
+  [[up('a'), up('b', ['a']), up('c', ['a'])], ['a']],
+  [
+    [up('a', ['b']), up('b', [])],
+    ['a', 'b'],
+  ],
+  [[up('a'), up('b')], undefined],
+  [[up('a')], []],
+])('finds the smaller side of a partition: %j', async (nodes, split) => {
+  expect(await read(nodes)).toMatchObject({ split });
+});
+
+it('takes no answer for unknown', async () => {
+  expect(await read(new TimedOut('late'))).toBeUndefined();
+  expect(await read([up('a')], new TimedOut('late'))).toMatchObject({ alarmed: undefined });
+});
+
+it('advises a start for a missing member, and a repair for one that is split off', () => {
+  expect(describeMemberFaults({ missing: ['a'], split: ['a', 'b'] })).toEqual([
+    expect.stringMatching(/rabbitctl start-node a$/),
+    expect.stringMatching(/rabbitctl repair-node b$/),
+  ]);
+});
