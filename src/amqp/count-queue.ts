@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { commandToType } from '../advice.js';
-import { getQueue, type Queue } from '../api/queues.js';
+import { countReadyMessages, getQueue, type Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Unavailable } from '../errors.js';
 import { isServing } from '../queues/shards.js';
@@ -23,9 +23,9 @@ export async function countQueue(
     const count = await session.count(name);
     if (type !== 'quorum' || count.ready > 0 || count.consumers > 0) return count;
     if (waited >= 2 * pause) {
-      const { state, messages_ready: sampled = 0 } = await getQueue(api, vhost, name);
+      const { state } = await getQueue(api, vhost, name);
       const serves = state === undefined || isServing(state);
-      if (serves && sampled === 0) return count;
+      if (serves && (await countReadyMessages(api, vhost, name)) === 0) return count;
       if (waited >= patience) {
         throw new Unavailable(`quorum queue "${name}" does not report its messages`, {
           hint: `It may have no leader. Check its members: ${commandToType('quorum_status', [name], { vhost })}`,

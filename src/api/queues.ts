@@ -133,16 +133,18 @@ export function queueItems(api: ManagementApi, vhost: string | undefined, column
 }
 
 /**
- * Fetches a queue without statistics: its definition and, since 4.0, its message counts, which are current for classic
- * queues. Throws NotFound.
+ * Fetches a queue without statistics: its definition and, since 4.0, the current message counts of a classic queue.
+ * Other types come without counts, because a node that does not lead them answers 0: use a list. Throws NotFound.
  */
 export async function getQueue(api: ManagementApi, vhost: string, name: string): Promise<Queue> {
   const query = { disable_stats: true, enable_queue_totals: true };
-  return expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
+  const queue: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
+  const { messages, messages_ready, messages_unacknowledged, ...uncounted } = queue;
+  return queue.type === 'quorum' || queue.type === 'stream' ? uncounted : queue;
 }
 
 /**
- * Returns the current number of ready messages in a classic queue. Up to 3.x only the list of all queues has it, and
+ * Returns the number of ready messages where `getQueue` has none. The list of all queues asks each leader, and
  * one hung queue blocks that list forever. After 5 s, falls back to the statistics, which may be old.
  * Undefined if the queue reports no count.
  */

@@ -7,11 +7,10 @@ import { DumpFile } from '../../src/amqp/dump-file.js';
 import type { Message } from '../../src/amqp/message.js';
 import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.js';
-import type { ManagementApi } from '../../src/api/management-api.js';
 import dumpMessages from '../../src/commands/dump-messages.js';
 import loadMessages from '../../src/commands/load-messages.js';
 import { FileError } from '../../src/errors.js';
-import { administrator, runCommand } from '../commands/fakes.js';
+import { administrator, fakeApi, runCommand } from '../commands/fakes.js';
 
 vi.mock('../../src/amqp/open.js', async (original) => ({ ...(await original<object>()), openAmqp: vi.fn() }));
 vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
@@ -138,7 +137,12 @@ it('does not take the zeros of a quorum queue without a leader for its count', a
   const count = (answers: number[], overHttp: object) =>
     countQueue(
       { count: async () => ({ ready: answers.shift() ?? 0, consumers: 0 }) } as unknown as AmqpSession,
-      { api: { request: async () => overHttp } as unknown as ManagementApi },
+      {
+        api: fakeApi({
+          'GET queues/%2F/q': { ...overHttp, messages_ready: 0 },
+          'GET queues/%2F': [{ name: 'q', ...overHttp }],
+        }),
+      },
       '/',
       { name: 'q', type: 'quorum' },
     );

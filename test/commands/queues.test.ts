@@ -31,7 +31,11 @@ describe('delete_queue', () => {
   });
 
   it('deletes it with --api-only, and says that the number may be old', async () => {
-    const answers = { 'GET queues/%2F/q': { type: 'quorum', messages_ready: 3 }, 'DELETE queues/%2F/q': undefined };
+    const answers = {
+      'GET queues/%2F/q': { type: 'quorum', messages_ready: 0 },
+      'GET queues/%2F': [{ name: 'q', messages_ready: 3 }],
+      'DELETE queues/%2F/q': undefined,
+    };
     const { result, notes } = await erase(answers, true);
     expect(result).toEqual({ kind: 'value', value: 'Queue was successfully deleted with 3 ready messages' });
     expect(notes).toEqual([expect.stringContaining('a few seconds old')]);

@@ -106,7 +106,7 @@ const sampleOf = ({
 const readStatistics = async (api: ManagementApi, vhost: string, name: string, wanted: readonly string[]) =>
   asRecord(await api.request('GET', path`queues/${vhost}/${name}`, { query: { columns: wanted.join() } }));
 
-/** The server fails for a queue that is missing or restarts. Only the list tells these apart. */
+/** The server fails for a queue that is missing or restarts. Only the list tells these apart, and counts a quorum queue. */
 async function readByName(api: ManagementApi, vhost: string, names: readonly string[]): Promise<readonly Queue[]> {
   try {
     const queues = await Promise.all(names.map((name) => getQueue(api, vhost, name)));
