@@ -91,6 +91,7 @@ export const sweepFiles = [
   'upgrade-hosts/mixed-consumers.test.ts',
   'upgrade-hosts/move-to-another-cluster.test.ts',
   'upgrade-hosts/node-by-node.test.ts',
+  'upgrade-hosts/node-faults/sweep-',
   'upgrade-hosts/not-starting.test.ts',
   'upgrade-hosts/old-queues.test.ts',
   'upgrade-hosts/operations-',

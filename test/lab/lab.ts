@@ -57,8 +57,8 @@ export interface Lab {
   heal(): Promise<void>;
   /** Resets every broker to a blank single node, starts sshd, and removes all partitions and the locks of runs. */
   reset(): Promise<void>;
-  /** Joins the other hosts to the first. They must be blank and share a cookie. */
-  formCluster(): Promise<void>;
+  /** Joins the other hosts to the first, up to `size` members. They must be blank and share a cookie. */
+  formCluster(size?: number): Promise<void>;
   /** Stops all hosts and removes their networks and files. */
   down(): Promise<void>;
 }
@@ -173,7 +173,7 @@ function openLab(record: LabRecord, afterDown = () => {}): Lab {
       await Promise.all(hosts.map((host) => host.reset()));
       await Promise.all(hosts.map((host) => host.run(['rm', '-rf', '/var/lib/rabbitctl/locks'])));
     },
-    formCluster: () => formCluster(hosts),
+    formCluster: (size) => formCluster(hosts.slice(0, size)),
     down: async () => {
       await takeDown(record);
       afterDown();

@@ -11,8 +11,8 @@ export interface SavedCluster {
   layBack(): Promise<void>;
 }
 
-/** Takes a snapshot of the hosts. Stops the brokers for it and starts them again before it resolves. */
-export async function saveCluster(lab: Lab): Promise<SavedCluster> {
+/** Takes a snapshot of the hosts. Stops the brokers for it and starts the hosts in `running` again. */
+export async function saveCluster(lab: Lab, running = lab.hosts): Promise<SavedCluster> {
   await lab.heal();
   await Promise.all(lab.hosts.filter((host) => host.isOn()).map((host) => host.stopBroker()));
   const lowest = new Map<LabHost, string>();
@@ -23,7 +23,7 @@ export async function saveCluster(lab: Lab): Promise<SavedCluster> {
       lab.hosts.map(async (host) => {
         await clear(lab.prefix, host);
         await mountRoot(lab.prefix, host.name, lowest.get(host) ?? '');
-        await host.powerOn();
+        if (running.includes(host)) await host.powerOn();
       }),
     );
   };

@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import type { LabHost } from '../../lab/lab-host.js';
+import { until } from '../../lab/until.js';
+import { expectWhole } from '../whole-cluster.js';
+import { answers } from './faults.js';
+import type { Row } from './rows.js';
+import type { ListedQueue, Scene } from './scene.js';
+import type { Said } from './terminal.js';
+
+/** Collects what is wrong in a case, so that one problem does not hide the next. */
+export class Judge {
+  readonly problems: string[] = [];
+
+  constructor(
+    readonly scene: Scene,
+    readonly row: Row,
+  ) {}
+
+  /** Records a problem if `check` throws. */
+  async demand(rule: string, check: () => Promise<unknown>): Promise<void> {
+    await check().catch((error: Error) => {
+      this.problems.push(`${rule}: ${error.message.replace(/\s+/g, ' ').slice(0, 400)}`);
+      this.scene.terminal.note(`PROBLEM ${this.problems.at(-1)}`);
+    });
+  }
+
+  /** Judges a command that has ended, or still waits, while the fault lasts. */
+  async duringFault(said: Said | undefined): Promise<void> {
+    const { scene, row } = this;
+    const { operation, fault, point } = row;
+    if (operation.stopsAll && said?.code === 0) {
+      const running = await Promise.all(scene.firstMembers.map(answers));
+      return this.demand('"Done" is true', async () => assert(!running.includes(true), 'a broker runs'));
+    }
+    if (operation.isNoRun || !(await answers(scene.witness))) return;
+    const isNodeLost = fault === 'kill' || fault === 'partition';
+    if (said?.code === 0 && isNodeLost)
+      await this.demand('"Done" names missing members', () => this.#namesMissing(said));
+    if (operation.over === 'ssh' && isNodeLost)
+      await this.demand('a needed node is not drained', () => this.#isRevived());
+    if (said === undefined || operation.isUntouched === undefined) return;
+    const mayHaveDeleted = point === 'deletion' || point === 'declaration' || !(await operation.isUntouched(scene));
+    if (!mayHaveDeleted) await this.demand('clients get in if nothing was deleted', () => this.letsIn());
+    else if (said.code !== 75 || !/kept out/.test(said.text))
+      await this.demand('clients get in unless a pause says otherwise', () => this.letsIn());
+    if (said.code !== 0 || fault === 'alarm' || (await scene.queue('orders'))?.type !== 'quorum') return;
+    scene.clients.areExposed = false;
+    await this.demand('the new queue works', () => this.#publish(scene.witness, 'orders'));
+  }
+
+  letsIn(): Promise<unknown> {
+    const { clients, witness } = this.scene;
+    return until('a connection', () => clients.through(witness, async () => true, 10), { seconds: 15, every: 1000 });
+  }
+
+  /** Judges the healed cluster, and the words with which the run ended. */
+  async atEnd(said: Said): Promise<void> {
+    const { scene } = this;
+    const { clients, lab } = scene;
+    const { operation } = this.row;
+    const listed = await scene.names('nodes?columns=name');
+    // An abort may keep a finished change of members.
+    const present = lab.hosts.filter(({ node }) => listed.includes(node));
+    const hosts =
+      operation.members === undefined ? scene.firstMembers : said.code === 0 ? operation.members(scene) : present;
+    await this.demand('all members serve', () => expectWhole({ ...lab, hosts }));
+    await this.demand('all replicas run', () => until('them', () => this.#replicasRun(), { seconds: 60, every: 1000 }));
+    await clients.stop();
+    clients.areExposed = false;
+    const found = new Map<string, readonly number[]>();
+    for (const queue of scene.queues.keys()) {
+      await this.demand(`clients publish to ${queue}`, () =>
+        Promise.all(hosts.map((host) => this.#publish(host, queue))),
+      );
+      await this.demand(`clients consume ${queue}`, async () =>
+        found.set(queue, await clients.takeAll(scene.witness, queue)),
+      );
+    }
+    await this.demand('no confirmed message is missing', async () => {
+      const all = [...found.values(), (await operation.elsewhere?.(scene, said)) ?? []].flat();
+      const distinct = new Set(all);
+      const missing = [...clients.owed].filter((number) => !distinct.has(number));
+      const counts = `${clients.owed.size} confirmed, ${missing.length} missing, ${all.length - distinct.size} twice`;
+      scene.terminal.note(counts);
+      assert(missing.length === 0, `${counts}; from ${missing[0]} to ${missing.at(-1)}`);
+    });
+    await this.demand('nothing is left', async () => {
+      const lists = [
+        'queues?disable_stats=true',
+        'exchanges?disable_stats=true',
+        'parameters',
+        'policies',
+        'operator-policies',
+        'vhosts',
+      ];
+      const names = (await Promise.all(lists.map((list) => scene.names(list)))).flat();
+      assert.deepEqual(
+        names.filter((name) => name.startsWith('rabbitctl')),
+        [],
+      );
+    });
+    if (said.code === 0) await this.demand('"Done" is true', () => operation.expectDone(scene, said, found));
+  }
+
+  async #namesMissing({ lastWords }: Said): Promise<void> {
+    const victim = this.scene[this.row.victim];
+    const listed = (await this.scene.nodes()).find(({ name }) => name === victim.node);
+    // The run may have removed the victim, or started it again.
+    if (listed === undefined || (this.row.fault === 'kill' && listed.running)) return;
+    // A run that asks the lone node misses the others.
+    const names = this.row.fault === 'partition' ? [victim.node, this.scene.witness.node] : [victim.node];
+    const sentences = lastWords.replace(/^ {2}(done|untouched) .*/gm, '');
+    assert(
+      names.some((name) => sentences.includes(name)),
+      `it is silent on ${victim.node}`,
+    );
+  }
+
+  async #isRevived(): Promise<void> {
+    const { scene } = this;
+    const others = (await scene.nodes()).filter(({ name }) => name !== scene[this.row.victim].node);
+    if (others.some((node) => node.running && node.being_drained)) await this.#publish(scene.witness, 'orders');
+  }
+
+  async #replicasRun(): Promise<true> {
+    for (const { name, type, members, online } of await this.scene.ask<ListedQueue[]>('GET', 'queues'))
+      if (type === 'quorum')
+        assert(members && online?.length === members.length, `${name} runs on ${online} of ${members}`);
+    return true;
+  }
+
+  #publish(host: LabHost, queue: string): Promise<unknown> {
+    const { clients } = this.scene;
+    const publish = () => clients.through(host, (channel) => clients.publish(channel, queue, 30).then(() => true), 10);
+    return until(`confirms from ${host.node}`, publish, { seconds: 30, every: 1000 });
+  }
+}

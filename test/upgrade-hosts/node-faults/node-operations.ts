@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { LabHost } from '../../lab/lab-host.js';
+import { until } from '../../lab/until.js';
+import { installedOn, publishVersions } from '../cluster-of-lab.js';
+import type { Operation } from './operation.js';
+import type { Scene } from './scene.js';
+import { adviceIn } from './terminal.js';
+
+/** An operation beside a full quorum queue, which must end with a replica on each member. */
+const onNodes = (line: (scene: Scene) => string | Promise<string>): Omit<Operation, 'risky'> => ({
+  over: 'ssh',
+  prepare: (scene) => scene.fillOrders('quorum').then(() => line(scene)),
+  expectDone: async (scene) => {
+    const members = (await scene.nodes()).map(({ name }) => name).toSorted();
+    const hasReplicas = async () => {
+      const queue = await scene.ask<{ members: string[] }>('GET', `queues/${scene.vhost}/orders`);
+      assert.deepEqual(queue.members.toSorted(), members);
+      return true;
+    };
+    await until('a replica on each member', hasReplicas, { seconds: 20 });
+  },
+});
+
+const typesNext =
+  (topic: RegExp): NonNullable<Operation['afterwards']> =>
+  async ({ terminal }, { code, lastWords }) =>
+    code !== 0 || terminal.succeed(adviceIn(lastWords, topic) ?? assert.fail(`it does not advise ${topic.source}`));
+
+export const removeNode: Operation = {
+  ...onNodes(({ third }) => `remove-node ${third.node}`),
+  risky: {
+    shrink: { kill: 'leader 4.3 abort', partition: 'third ignore' },
+    leave: { kill: 'asked autoheal', partition: 'leader 4.2' },
+    forget: { kill: 'leader 4.3', partition: 'asked 4.3' },
+  },
+  others: { drain: {}, 'verify-drain/end': { kill: 'leader 4.2' }, 'stop-app': {} },
+  members: ({ asked, leader }) => [asked, leader],
+  changesHosts: true,
+};
+
+export const addNode: Operation = {
+  ...onNodes(({ spare }) => `add-node ${spare.node} --with-replicas`),
+  risky: { grow: { kill: 'leader pause_minority', partition: 'third 4.2' } },
+  others: { join: {} },
+  members: ({ lab }) => lab.hosts,
+  needsSpare: true,
+  changesHosts: true,
+};
+
+export const replaceNode: Operation = {
+  ...onNodes(({ third, spare }) => `replace-node ${third.node} ${spare.node}`),
+  risky: {
+    grow: { kill: 'third 4.2', partition: 'leader pause_minority abort' },
+    shrink: { kill: 'leader pause_minority', partition: 'asked 4.2' },
+  },
+  others: { join: {}, drain: {} },
+  members: ({ asked, leader, spare }) => [asked, leader, spare],
+  needsSpare: true,
+  changesHosts: true,
+};
+
+/** The third node has come back without its data. */
+export const repairNode: Operation = {
+  ...onNodes(async ({ third }) => {
+    await third.killBroker();
+    await third.run(['find', '/var/lib/rabbitmq/mnesia', '-mindepth', '1', '-delete']);
+    await third.startBroker();
+    return `repair-node ${third.node}`;
+  }),
+  risky: {
+    forget: { kill: 'leader 4.3', partition: 'leader autoheal' },
+    'set-aside': { kill: 'asked ignore', partition: 'third 4.3' },
+    grow: { kill: 'third autoheal', partition: 'third 4.2' },
+  },
+};
+
+export const drainNode: Operation = {
+  ...onNodes(({ third }) => `drain-node ${third.node}`),
+  risky: {},
+  others: { drain: { kill: 'leader 4.3' }, 'verify-drain': {} },
+  afterwards: typesNext(/ revive/),
+};
+
+export const restartNode: Operation = {
+  ...onNodes(({ third }) => `restart-node ${third.node}`),
+  risky: {},
+  others: { drain: {}, stop: { partition: 'leader pause_minority' }, start: {} },
+};
+
+export const rollingRestart: Operation = {
+  ...onNodes(({ third }) => `rolling-restart --nodes ${third.node} --skip-trial`),
+  risky: {},
+  others: { drain: {}, stop: { 'cut-ssh': 'third autoheal' }, start: { kill: 'asked 4.3' }, 'await-catchup': {} },
+};
+
+const upgrade = (options: (scene: Scene) => string, hosts: (scene: Scene) => readonly LabHost[]) => ({
+  ...onNodes(async (scene) => {
+    const { patch1 } = await publishVersions({ ...scene.lab, hosts: scene.firstMembers });
+    return `rolling-upgrade --to ${patch1} --skip-trial ${options(scene)}`;
+  }),
+  expectDone: async (scene: Scene) => {
+    for (const host of hosts(scene)) assert.match(await installedOn(host), /ok installed .*\+patch1$/);
+  },
+  changesHosts: true as const,
+});
+
+export const rollingUpgrade: Operation = {
+  ...upgrade(
+    ({ third }) => `--nodes ${third.node}`,
+    ({ third }) => [third],
+  ),
+  risky: {},
+  others: { 'drain/end': { kill: 'leader ignore' }, install: { partition: 'third 4.3' } },
+};
+
+export const upgradeAllAtOnce: Operation = {
+  ...upgrade(
+    () => '--all-at-once',
+    ({ firstMembers }) => firstMembers,
+  ),
+  risky: {},
+  others: { stop: { kill: 'leader ignore' } },
+};
+
+export const coldBackup: Operation = {
+  ...onNodes(({ file }) => `backup ${file} --cold`),
+  risky: {},
+  others: { download: { kill: 'leader autoheal abort' } },
+  expectDone: async ({ file }) => assert(existsSync(join(file, 'manifest.json')), 'the backup has no manifest'),
+};
+
+/** `restore --data` works while no broker runs, so none can fail. */
+export const restoreDefinitions: Operation = {
+  ...onNodes(async (scene) => {
+    await scene.declare('restored', 'quorum');
+    await scene.terminal.succeed(`rabbitctl backup ${scene.file}`);
+    await scene.ask('DELETE', `queues/${scene.vhost}/restored`);
+    scene.queues.delete('restored');
+    return `restore ${scene.file} --definitions`;
+  }),
+  over: 'http',
+  risky: {},
+  others: { import: { kill: 'third pause_minority' } },
+  expectDone: async (scene) => assert.equal(await scene.count('restored'), 0),
+};
+
+export const stopCluster: Operation = {
+  ...onNodes(() => 'stop-cluster'),
+  risky: {},
+  others: { stop: { kill: 'asked ignore', partition: 'leader 4.2' } },
+  stopsAll: true,
+  afterwards: typesNext(/ start-cluster/),
+};
