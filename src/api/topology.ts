@@ -20,6 +20,8 @@ export interface QueueDefinition {
   readonly durable: boolean;
   readonly auto_delete: boolean;
   readonly arguments: DeclareArguments;
+  /** The member that declares it, and by default gets the queue or its leader. */
+  readonly node?: string | undefined;
 }
 
 export interface ExchangeDefinition extends QueueDefinition {

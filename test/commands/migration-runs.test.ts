@@ -78,8 +78,14 @@ const clusterWith = (value: object) =>
   }) as unknown as Cluster;
 
 it('reads a record exactly, ignores that of another cluster, and refuses a damaged one', async () => {
-  const text = '{"bindings":[{"arguments":{"large":9223372036854775807,"float":1.0,"table":{}}}]}';
+  const text =
+    '{"way":"in-place","vhost":"shop","queues":[],"copies":[],"done":[],"bindings":[{"arguments":{"large":9223372036854775807,"float":1.0,"table":{}}}]}';
   const read = (member: string) => readMigrations(clusterWith(parameterValue(parseJson(text) as Migration, [member])));
   expect(printJson([await read('rabbit@mq1'), await read('rabbit@other')])).toBe(`[[${text}],[]]`);
-  await expect(readMigrations(clusterWith({ members: ['rabbit@mq1'], migration: '{' }))).rejects.toThrow('is damaged');
+  for (const [migration, problem] of [
+    ['{', 'is damaged'],
+    ['{}', 'it lacks way'],
+    ['{"version":2}', 'a newer rabbitctl'],
+  ])
+    await expect(readMigrations(clusterWith({ members: ['rabbit@mq1'], migration }))).rejects.toThrow(problem);
 });

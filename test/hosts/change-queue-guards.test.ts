@@ -3,6 +3,7 @@ import type { Queue } from '../../src/api/queues.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
 import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
+import { Operator } from './operator.js';
 
 for (const [suite, prefix] of Object.entries({ '3.13': 'guardold', forky: 'guardnew' }))
   withOwnLab({ suite, hosts: 1, prefix }, 'the guards of change-queue', (lab) => {
@@ -81,6 +82,59 @@ for (const [suite, prefix] of Object.entries({ '3.13': 'guardold', forky: 'guard
       expect(await ends(69, 'jobs --set x-max-length=100')).toContain('the delivery limit is 0');
       const read = () => scene.in<Queue>('GET', 'queues/V/jobs');
       await until('the consumer to have its messages', async () => (await read()).messages_unacknowledged === 20);
+    });
+
+    test.for(['classic', 'quorum'])(
+      'messages that expire in a %s queue do not pause the run',
+      async (type, { onTestFinished }) => {
+        const operator = new Operator(lab(), { hosts: [scene.host] });
+        onTestFinished(() => operator.leave());
+        const args = { 'x-queue-type': type };
+        await scene.fill('jobs', 5, { args });
+        await scene.fill('jobs', 3, { args, properties: { expiration: 1 } });
+        const ran = await operator.run('change-queue', 'jobs', '-p', scene.vhost, '--set', 'x-max-length=100', '--yes');
+        expect([ran.code, ran.stdout + ran.stderr]).toEqual([0, expect.stringContaining('3 messages expired')]);
+        expect(bodies(await scene.drain('jobs'))).toEqual(numbers(5));
+      },
+    );
+
+    test.each(['classic', 'quorum'])('a %s queue changes while retries keep arriving', async (type) => {
+      await scene.fill('jobs', 0, { args: { 'x-queue-type': type } });
+      await bind('jobs');
+      const before = await scene.surroundings();
+      await scene.fill('retry', 0, {
+        args: { 'x-dead-letter-exchange': 'amq.direct', 'x-dead-letter-routing-key': 'key' },
+      });
+      await scene.client(async (channel) => {
+        for (const body of numbers(3000))
+          channel.sendToQueue('retry', Buffer.from(body), { expiration: Number(body) * 200 });
+      });
+      await ends(0, 'jobs --set x-max-length=9000');
+      const waiting = bodies(await scene.drain('retry'));
+      expect(new Set([...waiting, ...bodies(await scene.drain('jobs'))])).toEqual(new Set(numbers(3000)));
+      expect(await scene.surroundings()).toEqual(expect.arrayContaining([...before]));
+    });
+
+    test('a pending dead letter blocks', async () => {
+      const args = {
+        'x-queue-type': 'quorum',
+        'x-dead-letter-exchange': 'misspelt',
+        'x-dead-letter-strategy': 'at-least-once',
+        'x-overflow': 'reject-publish',
+      };
+      await scene.fill('jobs', 1, { args, properties: { expiration: 1 } });
+      await until('the statistics', async () => (await scene.in<Queue>('GET', 'queues/V/jobs')).messages_dlx === 1);
+      expect(await ends(69, 'jobs --set x-dead-letter-exchange=amq.fanout')).toContain('dead letters wait');
+    });
+
+    test('the plan names the other queues that lose messages without their consumers', async () => {
+      await scene.fill('jobs', 0);
+      await scene.fill('once', 0, { args: { 'x-queue-type': 'quorum', 'x-delivery-limit': 0 } });
+      await scene.fill('brief', 0, { args: { 'x-message-ttl': 15_000 } });
+      for (const queue of ['once', 'brief']) await consume(queue);
+      await until('both consumers', async () => (await scene.in<unknown[]>('GET', 'consumers/V')).length === 2);
+      const plan = await ends(0, 'plan jobs --set x-max-length=100');
+      expect(plan).toMatch(/delivery limit 0[^:]*:\s+once\n[\s\S]*short message TTL[^:]*:\s+brief\n/);
     });
 
     test('a change beside 2,000 queues survives a restart', async () => {

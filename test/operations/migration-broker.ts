@@ -56,7 +56,9 @@ export class ReplacingBroker {
       if (isGone) throw new Error('killed');
       const [, source, destination] = /^bindings\/shop\/e\/(.*)\/[qe]\/(.*)$/.exec(path) ?? [];
       if (method !== 'GET' || source === undefined) return request(method, path, options);
-      return this.#bindings.filter((one) => one.source === source && one.destination === destination);
+      return this.#bindings
+        .filter((one) => one.source === source && one.destination === destination)
+        .map((one) => ({ ...one, properties_key: '~' }));
     }) as ManagementApi['request'];
     Object.assign(run.engine, { emit: (event: object) => this.events.push(event) });
     Object.assign(run.engine.cluster, {
@@ -73,7 +75,11 @@ export class ReplacingBroker {
     const [kind, , ...rest] = path.split('/');
     const name = rest.at(-1) ?? '';
     if (kind === 'vhost-limits') this.limit = body.value;
-    if (kind === 'bindings')
+    if (kind === 'bindings' && method === 'DELETE')
+      this.#bindings = this.#bindings.filter(
+        ({ source, destination }) => source !== rest[1] || destination !== rest[3],
+      );
+    else if (kind === 'bindings')
       this.#bindings.push({
         ...{ source: rest[1] ?? '', destination: name, destination_type: rest[2] === 'q' ? 'queue' : 'exchange' },
       });

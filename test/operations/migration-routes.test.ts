@@ -23,7 +23,7 @@ it.each([
   [true, ['work'], 50, []],
   [true, ['work'], 45, [5]],
   [true, ['other'], 50, [50, -50]],
-  [false, ['work'], 50, [50, -50]],
+  [false, ['work'], 50, []],
 ])(
   'with TTL %s and dead letters to %j, %i messages in work leave the differences %j',
   (hasTtl, deadLettersTo, work, missing) => {

@@ -1,7 +1,7 @@
 import type { RequestOptions } from '../../src/api/management-api.js';
 import type { Queue } from '../../src/api/queues.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import { NotFound } from '../../src/errors.js';
+import { NotFound, Unavailable } from '../../src/errors.js';
 import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.js';
 import { type Migration, migrationParameter, parameterValue } from '../../src/operations/migrate-queues/plan/record.js';
 import type { Engine } from '../../src/runs/engine/engine.js';
@@ -17,6 +17,8 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
     'users/app': {},
     whoami: { name: 'admin' },
     overview: {},
+    nodes: [{ name: 'rabbit@mq1', running: true }],
+    'health/checks/alarms': { status: 'ok' },
     'vhost-limits': [{ vhost: 'shop', value: { 'max-connections': 0 } }],
     'exchanges/shop': [{ name: 'dead', internal: true }, { name: 'amq.topic' }],
   };
@@ -42,7 +44,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   }
   let now = 0;
   const engine = {
-    cluster: { api: { request, items } },
+    cluster: { api: { request, items }, members: async () => [] },
     clock: { now: () => now, sleep: async (ms: number) => (now += ms) },
     signal: new AbortController().signal,
     lock: { check: async () => {}, announce: async () => {} },
@@ -53,7 +55,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   const oldArguments = { 'x-dead-letter-exchange': 'dead' };
   const record = {
     ...{ way: 'in-place', vhost: 'shop', copies: [], counted: [0, 0], done: ['prepare', 'move-out'] },
-    queues: ['orders', 'mail'].map((name) => ({ name, oldArguments, before: {}, after: {} })),
+    queues: ['orders', 'mail'].map((name) => ({ name, oldArguments, arguments: {}, before: {}, after: {} })),
     bindings: [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue' }],
     access: { vhost: 'shop', since: 0, permissions: [{ user: 'app' }] },
     ...changes,
@@ -61,17 +63,20 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes, answers };
 }
 
+const noTool = () => Promise.reject(new Unavailable('no SSH'));
+
 /** The cluster of that run as another machine sees it: it has the migration record but no lock. */
 export function clusterOf({ run, answers }: ReturnType<typeof lockedOut>): Cluster {
   Object.assign(answers, {
     vhosts: [{ name: 'shop' }],
     'vhosts/new': {},
-    nodes: [{ name: 'rabbit@mq1', running: false }],
     'global-parameters': [{ name: migrationParameter('shop'), value: parameterValue(run.record, ['rabbit@mq1']) }],
   });
   return {
     api: run.api,
-    members: async () => [{ name: 'rabbit@mq1' }],
+    members: async () => [
+      { name: 'rabbit@mq1', api: run.api, tool: noTool, version: async () => ({ rabbitmq: run.version }) },
+    ],
     version: async () => ({ rabbitmq: run.version }),
   } as unknown as Cluster;
 }

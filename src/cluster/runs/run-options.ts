@@ -37,6 +37,7 @@ export const overrides = {
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-files': 'continue even if a machine lacks files that the restored settings need',
   'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
+  shortfall: 'with resume: accept that messages are missing in the queues that the pause named',
   'moved-keys': 'continue even if a consistent-hash exchange will send keys to other queues',
 } as const;
 

@@ -5,7 +5,6 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { Override } from '../../cluster/runs/run-options.js';
 import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
-import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { checkAmqp10Clients } from '../../runs/steps/moved-messages.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -87,11 +86,6 @@ function changeFindings(
   const expiring = queues.filter(
     (queue) => queue.messages !== 0 && Number.isFinite(backlogLifetime(queue, vhost.routes, existing)),
   );
-  const consumed = new Set(vhost.consumers.map(({ queue }) => queue?.name));
-  const deliveringOnce = queues.filter((queue) => {
-    const old = { type: typesOf(queue).from, arguments: queue.oldArguments };
-    return consumed.has(queue.name) && deliveryLimitOf(old, queue.before.definition, survey.version) === 0;
-  });
   const becoming = (type: string) =>
     queues.filter((queue) => typesOf(queue).from !== type && typesOf(queue).to === type);
   const unrouted = queues.filter(({ arguments: args, oldArguments }) => {
@@ -106,12 +100,6 @@ function changeFindings(
       expiring,
       'the new TTL or dead letter route deletes the waiting messages unless consumers take them in time',
       'Let consumers empty these queues first.',
-    ).map((found): RunFinding => ({ ...found, override: 'message-loss' })),
-    ...about(
-      'blocker',
-      deliveringOnce,
-      'the delivery limit is 0, so unacknowledged messages are dropped or dead-lettered when clients are disconnected',
-      'Stop the consumers of these queues first.',
     ).map((found): RunFinding => ({ ...found, override: 'message-loss' })),
     ...about(
       'warning',

@@ -28,9 +28,6 @@ export function changeLines({ name, queues, copies, seconds, bytes }: VhostPlan)
     `All clients of virtual host ${name} are kept out for ${bytes === null ? 'at least' : 'about'} ${duration(seconds)}. ${lockOutText}`,
     'Afterwards, a client that still declares the old arguments or type is refused with error 406.',
     `A moved message keeps its properties and routing key, but names the exchange ${entranceOf('QUEUE')}, which stays for retries.`,
-    ...(queues.some((queue) => typesOf(queue).from === 'quorum')
-      ? ['Meanwhile the messages wait in a classic queue on one node, whose restart would lose the transient ones.']
-      : []),
     ...(keys.every((one) => one !== undefined)
       ? [
           `Unless clients declare the new arguments, a policy does the same without an outage: ${printJson(Object.assign({}, ...keys))}`,

@@ -20,6 +20,7 @@ import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import { restoreRings, saveRings } from './keep-keys.js';
 import { demandLeaders } from './leaders.js';
+import { demandOneSide } from './members.js';
 import type { MigrationRun } from './migration-run.js';
 import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
@@ -34,7 +35,10 @@ export async function buildBeside(run: MigrationRun, into: string): Promise<Clos
   const { vhost, queues } = run.record;
   await run.once('copy', () => copyDefinitions(run, into));
   await run.once('federate', () => federate(run, into));
-  await run.once('let-in', () => copyAccess(run, into));
+  await run.once('let-in', async () => {
+    await demandOneSide(run);
+    await copyAccess(run, into);
+  });
   await returnPermissions(run);
   const order = federates(run)
     ? `Move the consumers to ${into}, then the publishers. Consumers of the copied queues also get the messages of ${vhost}, with the queue's name as the routing key.`

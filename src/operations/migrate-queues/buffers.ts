@@ -19,9 +19,11 @@ import { removeEntrances } from './entrances.js';
 import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
 import { type Move, moveMessages, type Route } from './move.js';
+import { removeOldReplicas } from './old-replicas.js';
 import { buffersOf } from './plan/operator-policies.js';
 import { temporaryName } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
+import { isPlaceholder } from './plan/targets.js';
 import { stopShovels } from './shovel-pool.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
@@ -61,6 +63,11 @@ export async function moveAcross(
   await moveMessages(run, onward, route);
 }
 
+export const quorumWithoutLimit = ({ version }: MigrationRun): Settings => ({
+  'x-queue-type': 'quorum',
+  ...(hasFeature(version, 'default_delivery_limit') && { 'x-delivery-limit': -1 }),
+});
+
 const fromBuffer = (queue: string, backlog?: Backlog): Move => ({
   name: temporaryName(queue, 'in'),
   source: bufferOf(queue),
@@ -79,12 +86,12 @@ async function declareBuffers(
   const present = await run.queues(vhost);
   await run.each(
     'declaring holding queues',
-    queues.filter(({ name = '' }) => !present.has(bufferOf(name))),
-    (queue) => {
+    queues.filter(({ name = '' }) => !present.has(bufferOf(name)) || isPlaceholder(present.get(bufferOf(name)))),
+    async (queue) => {
+      await removeOldReplicas(run, vhost, bufferOf(queue.name ?? ''));
       const { exchange, routingKey } = deadLetterRoute(queue.arguments, policyOf(queue));
       const args = {
-        'x-queue-type': 'quorum',
-        ...(hasFeature(run.version, 'default_delivery_limit') && { 'x-delivery-limit': -1 }),
+        ...quorumWithoutLimit(run),
         ...(exchange !== undefined && { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': routingKey }),
       };
       return declareQueue(run.api, vhost, bufferOf(queue.name ?? ''), {

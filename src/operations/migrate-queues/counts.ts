@@ -8,11 +8,13 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.js';
 import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.js';
+import { haveExpired } from './expiries.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
 import { acceptsLoss } from './options.js';
 import { type ExpectedCount, isTemporary } from './plan/record.js';
 
 export interface Difference {
+  readonly name: string;
   /** A message TTL can have expired messages between the two counts. */
   readonly isTtlDue: boolean;
   /** Negative for a surplus. */
@@ -36,7 +38,7 @@ export function compareCounts(
     }),
   );
   const byName = new Map(rows.map((row) => [row.name, row]));
-  for (const row of rows.filter(({ isTtlDue }) => isTtlDue)) {
+  for (const row of rows) {
     for (const target of row.deadLettersTo.flatMap((name) => byName.get(name) ?? [])) {
       const found = Math.max(0, Math.min(row.missing, -target.missing));
       row.missing -= found;
@@ -69,15 +71,28 @@ export async function awaitQuorumCounts(run: MigrationRun, eachSecond?: () => Pr
     await Promise.all([clock.sleep(1000, signal), eachSecond?.()]);
 }
 
-/** Throws CheckFailed if a queue lacks messages that no message TTL can have expired. */
-export function checkComplete(
-  run: MigrationRun,
-  differences: readonly Difference[],
-  problem: string,
-  explanation: string,
-): void {
-  const unexplained = differences.filter(({ isTtlDue, missing }) => missing > 0 && !isTtlDue).map(({ text }) => text);
-  if (unexplained.length > 0) refuseUnlessAllowed(run, `${problem}: ${joinNames(unexplained)}`, explanation);
+type Shortfall = readonly Pick<Difference, 'name' | 'text'>[];
+
+/** Returns the queues that lack messages, unless a TTL of the queue or of the messages explains that. */
+export async function findShortfall(run: MigrationRun, differences: readonly Difference[]): Promise<Shortfall> {
+  const short = differences.filter(({ isTtlDue, missing }) => missing > 0 && !isTtlDue);
+  if (short.length === 0 || (await haveExpired(run, sum(short.map(({ missing }) => missing))))) return [];
+  return short.map(({ name, text }) => ({ name, text }));
+}
+
+/** Throws CheckFailed. `--allow-shortfall` accepts only what an earlier pause has named. */
+export async function refuseShortfall(run: MigrationRun, short: Shortfall, problem: string, hint: string) {
+  if (short.length === 0 || allowsLoss(run)) return;
+  const { shortfall, done } = run.record;
+  const replaced = done.includes('replace');
+  const named = new Set(shortfall?.replaced === replaced ? shortfall.queues : []);
+  const added = short.map(({ name }) => name).filter((name) => !named.has(name));
+  if (added.length === 0 && run.engine.plan.options.overrides.includes('shortfall')) return;
+  await run.save({ shortfall: { replaced, queues: [...named, ...added] } });
+  throw new CheckFailed(`${problem}: ${joinNames(short.map(({ text }) => text))}`, {
+    hint,
+    accept: { override: 'shortfall', lead: 'To accept this shortfall' },
+  });
 }
 
 /** Returns the number of missing messages. */

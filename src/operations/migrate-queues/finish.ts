@@ -10,7 +10,6 @@ import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { isServing } from '../../queues/shards.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
-import { letInAfter } from './abort-in-place.js';
 import {
   lockOut,
   refuseAllConnections,
@@ -24,20 +23,24 @@ import { bufferOf, leadersAreEmpty, moveAcross, refusesFetch, removeBuffers, ret
 import { connectionsIn, hasNoUser } from './connections.js';
 import {
   awaitQuorumCounts,
-  checkComplete,
   checkRoom,
   compareCounts,
+  findShortfall,
   missingText,
   readPolicies,
+  refuseShortfall,
   reportDifferences,
   settledDifferences,
 } from './counts.js';
 import { removeEntrances } from './entrances.js';
+import { readExpiries } from './expiries.js';
+import { demandOneSide } from './members.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { refuseOverflow, restoreOverflow } from './overflow.js';
 import { directionOf, isTemporary, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { isDeclarable } from './plan/vhost-plan.js';
+import { letInAfter } from './reopen.js';
 import { stopShovels } from './shovel-pool.js';
 
 /**
@@ -47,7 +50,11 @@ import { stopShovels } from './shovel-pool.js';
 export async function emptyVhost(run: MigrationRun, into: string): Promise<ClosingWords> {
   const [from, to] = directionOf(run.record);
   const exists = await isFound(getVhost(run.api, from));
-  if (exists && !run.record.done.includes('move-out')) await run.always('lock-out', () => lockOut(run, from));
+  if (exists && !run.record.done.includes('move-out'))
+    await run.always('lock-out', async () => {
+      if (run.record.access === undefined) run.expiries = await readExpiries(run);
+      await lockOut(run, from);
+    });
   await run.once('move-out', async () => {
     if (exists || from !== into) await stopFederation(run, into);
     if (exists) await run.repeatMove(() => moveRest(run, from, to));
@@ -55,6 +62,7 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   });
   const rest = exists ? [...(await run.queues(from)).values()] : [];
   await run.always('clean-up', async () => {
+    await demandOneSide(run);
     await removeEntrances(run, to);
     if (exists) await removeBuffers(run, from);
     if (exists) await restoreAccess(run, { staysClosed: true });
@@ -111,7 +119,8 @@ async function compareTargets(run: MigrationRun, from: string, to: string): Prom
   if (isUsed) return { expected: undefined };
   const explanation = `No queue of ${from} was deleted. Messages may have expired, or been taken by a client that has left.`;
   // An abort cannot be resumed, so nothing could end its pause.
-  if (!aborting) checkComplete(run, differences, `fewer messages are in ${to} than were counted`, explanation);
+  const short = aborting ? [] : await findShortfall(run, differences);
+  await refuseShortfall(run, short, `fewer messages are in ${to} than were counted`, explanation);
   return { missing: reportDifferences(run, differences) };
 }
 

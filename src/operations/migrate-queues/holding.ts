@@ -1,5 +1,5 @@
-// While a queue is replaced, its messages wait in a holding queue. That is a classic queue, mirrored if the old ones
-// are: only a classic queue has an exact count over HTTP, and only its deletion can demand that it is empty.
+// While a queue is replaced, its messages wait in a holding queue that is as safe as the old one: a quorum queue for a
+// quorum queue, and otherwise a classic queue on the same node, mirrored if the old ones are.
 
 import { printJson } from '../../api/json.js';
 import { getMessages } from '../../api/messages.js';
@@ -13,23 +13,37 @@ import { CheckFailed, DataError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { noLimit, type PolicyUser } from '../../queues/quorum/policies.js';
+import { noLimit, type PolicyUser, reassignPolicies } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { getDefinition } from '../../queues/rules/delivery-limit.js';
 import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.js';
 import { readRoutes } from '../../queues/rules/routes.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { leadersAreEmpty, quorumWithoutLimit } from './buffers.js';
+import { awaitQuorumCounts } from './counts.js';
 import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
+import { demandMembers } from './members.js';
 import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { type Move, moveMessages } from './move.js';
+import { removeOldReplicas } from './old-replicas.js';
 import { keptQueues } from './plan/kept-queues.js';
 import { holdingQueuesOf, limitingPolicies } from './plan/operator-policies.js';
-import { temporaryName, temporaryPrefix } from './plan/record.js';
-import { isKept, isLeased, oldDeclaration, replacedQueues, returnsLate, typesOf, withType } from './plan/targets.js';
+import { isTemporary, temporaryName, temporaryPrefix } from './plan/record.js';
+import {
+  isKept,
+  isLeased,
+  isPlaceholder,
+  oldDeclaration,
+  replacedQueues,
+  returnsLate,
+  typesOf,
+  withType,
+} from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { liftQueueLimit } from './queue-limit.js';
+import { wasQuorum } from './quorum-sources.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 
@@ -38,6 +52,7 @@ export async function prepare(run: MigrationRun): Promise<void> {
   const { api, record } = run;
   const { vhost, queues, copies } = record;
   await run.save();
+  await demandMembers(run);
   await liftQueueLimit(run);
   for (const kind of policyKinds) await putHoldingPolicy(run, kind);
   for (const copy of copies) await writePolicy(run, vhost, copy, copy.kind);
@@ -53,7 +68,7 @@ export async function prepare(run: MigrationRun): Promise<void> {
     });
     await isFound(deleteQueue(api, vhost, temporaryName(name, 'probe')));
   });
-  await run.each('declaring holding queues', queues, (queue) => declareHolding(run, queue));
+  await declareHoldings(run, queues);
   await openEntrances(
     run,
     vhost,
@@ -92,12 +107,13 @@ export async function addKeptQueues(run: MigrationRun): Promise<void> {
   }
   await renewLeases(run);
   // An earlier process may have died between the record and these declarations.
+  const isMissing = (name: string) => !present.has(name) || isPlaceholder(present.get(name));
   const lacking = run.record.queues.filter(
-    (queue) => isKept(queue) && (added.includes(queue) || !present.has(temporaryName(queue.name, 'holding'))),
+    (queue) => isKept(queue) && (added.includes(queue) || isMissing(temporaryName(queue.name, 'holding'))),
   );
   if (lacking.length === 0) return;
   for (const kind of policyKinds) await putHoldingPolicy(run, kind);
-  await run.each('declaring holding queues', lacking, (queue) => declareHolding(run, queue));
+  await declareHoldings(run, lacking);
 }
 
 /** A declaration renews the lease of a classic queue, and brings back one that has expired. */
@@ -108,6 +124,7 @@ async function renewLease(run: MigrationRun, queue: PlannedQueue): Promise<void>
   const { api, record, version } = run;
   const request = getDefinition(api, record.vhost, queue.name);
   const found = (await isFound(request)) ? await request : undefined;
+  if (!found && record.deleting?.includes(queue.name)) return;
   const planned = record.done.includes('replace') ? queue.arguments : oldDeclaration(queue, version);
   if (!found && !isKept(queue) && record.counted === undefined)
     run.warn(`queue ${queue.name} has expired with any messages that it had, so it is declared again`);
@@ -129,11 +146,16 @@ export const declarePlanned = (
   { api, record }: MigrationRun,
   queue: PlannedQueue,
   args = queue.arguments,
+  node?: string,
 ): Promise<void> =>
-  declareQueue(api, record.vhost, queue.name, { durable: !queue.transient, auto_delete: false, arguments: args });
+  declareQueue(api, record.vhost, queue.name, { durable: !queue.transient, auto_delete: false, arguments: args, node });
 
-export const declareDurable = ({ api, record }: MigrationRun, name: string, args: Settings): Promise<void> =>
-  declareQueue(api, record.vhost, name, { durable: true, auto_delete: false, arguments: args });
+export const declareDurable = (
+  { api, record }: MigrationRun,
+  name: string,
+  args: Settings,
+  node?: string,
+): Promise<void> => declareQueue(api, record.vhost, name, { durable: true, auto_delete: false, arguments: args, node });
 
 export function writePolicy({ api }: MigrationRun, vhost: string, policy: Policy, kind?: PolicyKind): Promise<void> {
   const { name = '', pattern = '', definition = {}, priority = 0, 'apply-to': applyTo = 'all' } = policy;
@@ -171,25 +193,54 @@ export async function putTemporaryPolicy(
   const policy = {
     name: `${temporaryPrefix}holding`,
     pattern: `^${temporaryPrefix.replace('.', '\\.')}`,
-    priority: priorityAbove([...present, ...copies]),
+    priority: priorityAbove([...present.filter((one) => !isTemporary(one)), ...copies]),
     'apply-to': isOperator ? 'queues' : 'all',
-    definition: { ...noLimit, ...(!isOperator && storage) },
+    definition: noLimit,
   };
   await writePolicy(run, vhost, policy, kind);
+  if (isOperator || Object.keys(storage).length === 0) return;
+  // Quorum queues ignore a policy with these keys, and keep the one above.
+  const { name, priority } = policy;
+  const definition = { ...noLimit, ...storage };
+  await writePolicy(run, vhost, { ...policy, name: `${name}-classic`, priority: priority + 1, definition });
+}
+
+async function declareHoldings(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
+  const { vhost } = run.record;
+  const [present, homes] = await Promise.all([run.queues(), run.homes()]);
+  await run.each('declaring holding queues', queues, (queue) =>
+    declareHolding(run, queue, async (name, args) => {
+      if (present.get(name)?.messages) return;
+      // An earlier run has used the same name, and an earlier process may have left its declaration half done.
+      if (wasQuorum(queue)) await removeOldReplicas(run, vhost, name);
+      await declareDurable(run, name, args, homes.get(queue.name));
+    }),
+  );
+  if (queues.some(wasQuorum)) await reassignPolicies(run.api, vhost, run.version);
 }
 
 /** A message can expire while it is held. If its queue dead-letters, a second queue keeps it until its target is back. */
-async function declareHolding(run: MigrationRun, { name, oldArguments, before }: PlannedQueue): Promise<void> {
+async function declareHolding(
+  run: MigrationRun,
+  queue: PlannedQueue,
+  declare: (name: string, args: Settings) => Promise<void>,
+): Promise<void> {
+  const { name, oldArguments, before } = queue;
   const [holding, expired] = holdingNames(name);
-  const classic = { 'x-queue-type': 'classic' };
+  const storage = wasQuorum(queue)
+    ? { ...quorumWithoutLimit(run), 'x-quorum-initial-group-size': run.engine.plan.members.length }
+    : { 'x-queue-type': 'classic' };
   const { exchange, routingKey } = deadLetterRoute(oldArguments, before.definition);
-  if (exchange === undefined) return declareDurable(run, holding, classic);
-  await declareDurable(run, expired, classic);
+  if (exchange === undefined) return declare(holding, storage);
+  await declare(expired, storage);
   await declareEntrance(run, run.record.vhost, expired, expired);
-  await declareDurable(run, holding, {
-    ...classic,
+  const strategy = oldArguments['x-dead-letter-strategy'] ?? before.definition?.['dead-letter-strategy'];
+  const isCertain = wasQuorum(queue) && strategy === 'at-least-once';
+  await declare(holding, {
+    ...storage,
     'x-dead-letter-exchange': expired,
     'x-dead-letter-routing-key': routingKey,
+    ...(isCertain && { 'x-dead-letter-strategy': strategy, 'x-overflow': 'reject-publish' }),
   });
 }
 
@@ -228,7 +279,7 @@ const moveOutOf = (run: MigrationRun, queue: PlannedQueue): Move => ({
 });
 
 export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): Promise<void> =>
-  moveMessages(
+  emptyHolding(
     run,
     queues.map((queue) => ({
       name: temporaryName(queue.name, 'in'),
@@ -238,6 +289,28 @@ export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): 
       renew: renewalOf(run, queue),
     })),
   );
+
+/** A move ends at a count of 0, which a quorum queue may have published before its last messages came. */
+const emptyHolding = (run: MigrationRun, moves: readonly Move[]): Promise<void> =>
+  run.repeatMove(async () => {
+    await moveMessages(run, moves);
+    const answer = await areFetchedEmpty(
+      run,
+      moves.map(({ source }) => source),
+    );
+    if (answer !== true) await awaitQuorumCounts(run);
+    return answer;
+  });
+
+async function areFetchedEmpty(run: MigrationRun, names: readonly string[]): Promise<true | string> {
+  if (!run.record.queues.some(wasQuorum)) return true;
+  const present = await run.queues();
+  return leadersAreEmpty(
+    run,
+    run.record.vhost,
+    names.filter((name) => present.get(name)?.type === 'quorum'),
+  );
+}
 
 /** Sends the messages that expired while they were held to the dead letter exchanges of their queues. */
 export async function forwardExpired(run: MigrationRun): Promise<void> {
@@ -258,26 +331,38 @@ export async function forwardExpired(run: MigrationRun): Promise<void> {
       },
     ];
   });
-  if (moves.length > 0) await moveMessages(run, moves);
+  if (moves.length > 0) await emptyHolding(run, moves);
 }
 
 /** Deletes the temporary objects. Throws CheckFailed, and deletes nothing, if a holding queue has a message. */
 export async function removeHolding(run: MigrationRun): Promise<void> {
   const { api, record } = run;
-  const queues = await countAll(run);
-  const holding = record.queues.flatMap(({ name }) => holdingNames(name)).filter((name) => queues.has(name));
-  const full = holding.find((name) => messagesIn(queues, name) > 0);
-  if (full !== undefined) {
-    const hint = 'Abort the run: that returns them to their queue, and converted queues stay converted.';
-    throw new CheckFailed(`queue ${full} still holds ${counted(messagesIn(queues, full), 'message')}`, { hint });
-  }
+  const names = record.queues.flatMap(({ name }) => holdingNames(name));
+  // A half-deleted quorum queue answers no question.
+  if (!record.emptied) await demandEmpty(run, names);
+  const queues = await run.queues();
+  const holding = names.filter((name) => queues.has(name));
+  const isQuorum = (name: string) => queues.get(name)?.type === 'quorum';
+  if (holding.some(isQuorum)) await run.save({ emptied: true });
   await run.each('deleting holding queues', holding, (name) =>
-    isFound(deleteQueue(api, record.vhost, name, { ifEmpty: true, ifUnused: true })),
+    isFound(deleteQueue(api, record.vhost, name, isQuorum(name) ? {} : { ifEmpty: true, ifUnused: true })),
   );
   const probes = record.queues.map(({ name }) => temporaryName(name, 'probe')).filter((name) => queues.has(name));
   await run.each('deleting test queues', probes, (name) => isFound(deleteQueue(api, record.vhost, name)));
   await removeEntrances(run, record.vhost);
   await removeTemporaryPolicies(run, record.vhost);
+}
+
+async function demandEmpty(run: MigrationRun, names: readonly string[]): Promise<void> {
+  const queues = await countAll(run);
+  const full = names.find((name) => messagesIn(queues, name) > 0);
+  const answer =
+    full === undefined
+      ? await areFetchedEmpty(run, names)
+      : `queue ${full} still holds ${counted(messagesIn(queues, full), 'message')}`;
+  if (answer === true) return;
+  const hint = `To return them to their queue, which keeps its present form: ${run.command('abort')}`;
+  throw new CheckFailed(answer, { hint });
 }
 
 export async function removeTemporaryPolicies(

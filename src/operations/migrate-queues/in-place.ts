@@ -11,14 +11,16 @@ import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { lockOut, restoreAccess, returnPermissions } from './access.js';
 import {
   awaitQuorumCounts,
-  checkComplete,
   checkRoom,
   compareCounts,
+  findShortfall,
   missingText,
+  refuseShortfall,
   refuseUnlessAllowed,
   reportDifferences,
   settledDifferences,
 } from './counts.js';
+import { readExpiries } from './expiries.js';
 import {
   addKeptQueues,
   countAll,
@@ -33,7 +35,9 @@ import {
 } from './holding.js';
 import { saveRings } from './keep-keys.js';
 import { demandLeaders } from './leaders.js';
+import { anyFault, demandMembers, demandOneSide } from './members.js';
 import { type MigrationRun, messagesIn, type QueuesByName, sum } from './migration-run.js';
+import { finishDeletions } from './old-replicas.js';
 import type { MigrationRunOptions } from './options.js';
 import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
 import { backlogLifetime } from './plan/expiring-backlog.js';
@@ -51,29 +55,23 @@ import {
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { restoreQueueLimit } from './queue-limit.js';
 import { wasQuorum } from './quorum-sources.js';
+import { divert, fedByDeadLetters } from './relays.js';
 import { replaceQueues, restoreQueues, saveBindings } from './replace.js';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */
 export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   const { vhost, predictedSeconds } = run.record;
   await run.once('prepare', () => prepare(run));
-  // A queue can expire as soon as its clients are out, and takes its bindings along.
-  const leased = run.record.queues.filter(isLeased);
-  if (leased.length > 0 && run.record.bindings === undefined) await saveBindings(run, leased);
   // Also after a pause, during which permissions may have been granted again.
-  if (!run.record.done.includes('move-in'))
-    await run.always('lock-out', () => renewLeases(run).then(() => lockOut(run, vhost)));
+  if (!run.record.done.includes('move-in')) await run.always('lock-out', () => closeVhost(run));
   // An earlier process may have died while it declared queues.
   const [wasReplacing, wasReplaced] = [run.record.done.at(-1) === 'move-out', run.record.done.at(-1) === 'replace'];
   await run.once('move-out', () => moveOut(run));
   await run.once('replace', async () => {
+    if (run.isReversible) await demandMembers(run, anyFault);
+    await finishDeletions(run);
     if (wasReplacing) await demandLeaders(run);
-    checkComplete(
-      run,
-      await compareWith(run, run.record.held, inHolding),
-      fewerHeld,
-      `No further queue was deleted. ${lossCauses}`,
-    );
+    await checkHeld(run);
     await replaceQueues(run);
     const now = await countAll(run);
     // A loss during the replacement must show in the next comparison.
@@ -96,7 +94,11 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
     await returnLeased(run);
   });
   const mirroring = await mirroringHint(run);
-  await run.always('clean-up', () => cleanUp(run));
+  await run.always('clean-up', async () => {
+    const hint = `Clients may use ${vhost}. ${lossCauses}`;
+    await refuseShortfall(run, run.record.lacking ?? [], 'fewer messages arrived than were held', hint);
+    await cleanUp(run);
+  });
   const { counted: counts, windowSeconds = 0, missing = 0 } = run.record;
   // Older records have only the counts before the move.
   const arrived = run.record.arrived ?? (counts === undefined ? null : sum(counts) - missing);
@@ -108,6 +110,19 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   const queues = `${counted(replacedQueues(run.record).length, 'queue')} of ${vhost} with ${messagesText(arrived)}`;
   const message = run.record.command === undefined ? `converted ${queues} to quorum queues` : `changed ${queues}`;
   return { message, hint: hints.join('\n') };
+}
+
+async function closeVhost(run: MigrationRun): Promise<void> {
+  const { vhost, access, counted, queues } = run.record;
+  if (access === undefined) run.expiries = await readExpiries(run);
+  await demandMembers(run, run.isReversible ? anyFault : ['split']);
+  // Clients have used the queues since the last attempt.
+  if (access === undefined && counted !== undefined && run.isReversible)
+    await run.save({ done: ['prepare'], counted: undefined, held: undefined, retried: true });
+  // A queue can expire as soon as its clients are out, and takes its bindings along.
+  if (access === undefined && queues.some(isLeased)) await saveBindings(run, queues.filter(isLeased));
+  await renewLeases(run);
+  await lockOut(run, vhost);
 }
 
 async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
@@ -125,23 +140,41 @@ async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
       throw new CheckFailed(`queue ${changed.name} was deleted or changed after the plan was made`, {
         hint: 'Abort this run and start a new one.',
       });
-    for (const queue of queues) checkRoom(run, queue.name, messagesIn(found, queue.name), maxLengthOf(queue));
+    const total = ({ name }: PlannedQueue) => messagesIn(found, name) + heldFor(found, name);
+    for (const queue of queues) checkRoom(run, queue.name, total(queue), maxLengthOf(queue));
     if (run.record.command !== undefined) await checkLifetimes(run, found);
     await saveBindings(run, queues);
     await saveRings(run);
-    await run.save({ counted: queues.map(({ name }) => messagesIn(found, name)) });
+    await run.save({ counted: queues.map(total) });
   }
+  await divert(run, await fedByDeadLetters(run));
   await moveToHolding(run, queues);
-  const differences = await compareWith(run, run.record.counted, inOldQueue);
-  checkComplete(
-    run,
-    differences,
-    fewerHeld,
-    'No queue was deleted. The usual cause is messages with the property expiration, which a queue counts until they reach its head.',
-  );
+  const differences = await compareHeld(run, run.record.counted, inOldQueue);
+  const cause =
+    'The usual cause is messages with the property expiration, which a queue counts until they reach its head.';
+  await refuseShortfall(run, await findShortfall(run, differences), fewerHeld, cause);
   const found = await countAll(run);
   for (const queue of queues) checkRoom(run, queue.name, heldFor(found, queue.name), maxLengthOf(queue));
-  return { missing: reportDifferences(run, differences), held: queues.map(({ name }) => heldFor(found, name)) };
+  const missing = (run.record.missingBefore ?? 0) + reportDifferences(run, differences);
+  return { missing, held: queues.map(({ name }) => heldFor(found, name)) };
+}
+
+function compareHeld(run: MigrationRun, before: readonly number[] | undefined, expiryOf: Expiry) {
+  const compare = () => compareWith(run, before, expiryOf);
+  return run.record.queues.some(wasQuorum) ? settledDifferences(run, compare) : compare();
+}
+
+/** A shortfall that passes is recorded, so that the next comparison does not find it again. */
+async function checkHeld(run: MigrationRun): Promise<void> {
+  const { held, queues, missing = 0 } = run.record;
+  const short = (await compareHeld(run, held, inHolding)).filter((one) => one.missing > 0);
+  if (short.length === 0) return;
+  await refuseShortfall(run, await findShortfall(run, short), fewerHeld, lossCauses);
+  const lost = new Map(short.map((one) => [one.name, one.missing]));
+  await run.save({
+    held: queues.map(({ name }, index) => recorded(run, held, index) - (lost.get(name) ?? 0)),
+    missing: missing + reportDifferences(run, short),
+  });
 }
 
 /** The plan judged its own counts. A backlog that came later must outlast the return of the consumers. */
@@ -151,7 +184,7 @@ async function checkLifetimes(run: MigrationRun, counts: QueuesByName): Promise<
     const [waiting, lifetime] = [messagesIn(counts, queue.name), backlogLifetime(queue, routes, existing)];
     if (waiting === 0 || lifetime >= 60_000) continue;
     const problem = `queue ${queue.name} now has ${counted(waiting, 'message')}, which would expire after ${lifetime} ms`;
-    refuseUnlessAllowed(run, problem, 'No queue was deleted. Abort, and let consumers empty it.');
+    refuseUnlessAllowed(run, problem, 'Let consumers empty it.');
   }
 }
 
@@ -168,15 +201,12 @@ async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
   const routes = await readRoutes(run.api, run.record.vhost);
   // The queues are new and have no consumers, so an old count can only be too low.
   const differences = await settledDifferences(run, () => compareWith(run, held, inNewQueue(movingInSince), routes));
-  checkComplete(
-    run,
-    differences,
-    'fewer messages arrived than were held',
-    `No holding queue was deleted. ${lossCauses}`,
-  );
+  const lacking = await findShortfall(run, differences);
+  // Clients return despite a shortfall, and its cause can be a queue that has vanished.
+  if (lacking.length > 0) await restoreQueues(run);
   const found = await countAll(run);
   const arrived = sum(replacedQueues(run.record).map(({ name }) => messagesIn(found, name) + heldFor(found, name)));
-  return { arrived, missing: missing + reportDifferences(run, differences) };
+  return { arrived, lacking, missing: missing + reportDifferences(run, differences) };
 }
 
 export async function moveHeld(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
@@ -244,7 +274,7 @@ const inNewQueue =
 const maxLengthOf = (queue: PlannedQueue) => limitOf('max-length', queue.arguments, queue.after.definition);
 
 export async function letIn(run: MigrationRun): Promise<void> {
-  const { vhost, defaultQueueType: type, access, counted } = run.record;
+  const { vhost, defaultQueueType: type, access, done } = run.record;
   const queues = replacedQueues(run.record);
   // After an abort, the default `quorum` would refuse the declarations of the queues that are still classic.
   const needed = type === 'classic' ? 1 : queues.length;
@@ -254,13 +284,14 @@ export async function letIn(run: MigrationRun): Promise<void> {
   // Clients expect their queues and bindings, even if a lease has run out meanwhile.
   const leased = run.record.queues.filter(isLeased);
   if (access !== undefined && leased.length > 0) {
-    if (counted !== undefined) await restoreQueues(run);
+    if (done.includes('replace')) await restoreQueues(run);
     else await restoreQueues(run, (queue) => oldDeclaration(queue, run.version), leased);
   }
   await restoreAccess(run);
 }
 
 export async function cleanUp(run: MigrationRun): Promise<void> {
+  await demandOneSide(run);
   await restoreOverflow(run, run.record.vhost);
   await removeHolding(run);
   await restoreQueueLimit(run);

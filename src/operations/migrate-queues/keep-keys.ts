@@ -7,6 +7,7 @@ import { CheckFailed } from '../../errors.js';
 import { readRoutes } from '../../queues/rules/routes.js';
 import { isSilent, type MigrationRun } from './migration-run.js';
 import { type Ring, readRings } from './plan/hash-rings.js';
+import { isPlaceholder } from './plan/targets.js';
 
 /** Records the rings before their first change. Throws CheckFailed if one cannot be kept. */
 export async function saveRings(run: MigrationRun): Promise<void> {
@@ -27,7 +28,9 @@ export async function restoreRings(run: MigrationRun, vhost = run.record.vhost):
   const exists = ({ source = '', destination = '', destination_type }: Binding) =>
     exchanges.has(source) && (destination_type === 'queue' ? queues : exchanges).has(destination);
   // A queue that is down could lose its binding, but not get it back.
-  const isDown = (one: Binding) => one.destination_type === 'queue' && isSilent(queues, one.destination ?? '');
+  const isDown = (one: Binding) =>
+    one.destination_type === 'queue' &&
+    (isSilent(queues, one.destination ?? '') || isPlaceholder(queues.get(one.destination ?? '')));
   const rings = record.rings.map((ring) => ring.filter(exists)).filter((ring) => ring.length > 0);
   await run.each('ordering hash rings', rings, async (ring) => {
     for (const binding of ring.filter((one) => !isDown(one))) {

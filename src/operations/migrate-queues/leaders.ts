@@ -2,13 +2,14 @@
 // but never holds its first election.
 
 import { commandToType } from '../../advice.js';
-import { deleteQueue } from '../../api/queues.js';
+import { deleteQueue, quorumStatus } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { listBindings } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
-import { CheckFailed, CliError } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError } from '../../errors.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { binaryOf, linesFromAnyNode } from '../../runs/steps/broker-calls.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { connectionLimit } from './access.js';
 import type { MigrationRun } from './migration-run.js';
 import { inForm } from './plan/targets.js';
@@ -36,7 +37,9 @@ export async function repairLeaders(run: MigrationRun, vhost = run.record.vhost)
   const unused = new Set(
     doubtful.filter((name) => isClosed && declared.has(name) && !bound.has(name) && !queues.get(name)?.messages),
   );
-  await run.each('deleting unconfirmed queues', [...unused], (name) => isFound(deleteQueue(api, vhost, name)));
+  await run.each('deleting unconfirmed queues', [...unused], async (name) => {
+    if (leaderless !== undefined || !(await hasLeader(run, vhost, name))) await isFound(deleteQueue(api, vhost, name));
+  });
   return leaderless === undefined ? [] : doubtful.filter((name) => !unused.has(name));
 }
 
@@ -47,6 +50,17 @@ export const demandLeaders = (run: MigrationRun, vhost?: string): Promise<void> 
     const { message: reason, hint = '' } = noLeaderError(names);
     return names.length === 0 || { reason, hint, left: names.length };
   });
+
+/** Asks the replicas over HTTP, and leaves them time for an election. Undefined if the server does not tell. */
+export async function hasLeader(run: MigrationRun, vhost: string, queue: string): Promise<boolean | undefined> {
+  if (!hasFeature(run.version, 'quorum_status_over_http')) return undefined;
+  const { clock, signal } = run.engine;
+  for (const end = clock.now() + 8000; ; await clock.sleep(1000, signal)) {
+    const states = (await quorumStatus(run.api, { vhost, queue }).catch(asUnknown))?.map((row) => row['Raft State']);
+    if (states?.includes('leader')) return true;
+    if (clock.now() >= end) return states && false;
+  }
+}
 
 export const noLeaderError = (names: readonly string[]): CheckFailed =>
   new CheckFailed(`quorum queues have no leader, and their election failed: ${joinNames(names)}`, {

@@ -2,7 +2,7 @@ import { type Advice, commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import { listEveryQueue, type Queue } from '../../api/queues.js';
+import { listEveryQueue, listQueueRecords, type Queue } from '../../api/queues.js';
 import { QueueUnlisted } from '../../api/unlisted-queues.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { storedMigration } from '../../cluster/runs/migration-objects.js';
@@ -13,14 +13,21 @@ import { changeEach } from '../../runs/engine/change-each.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { type Poll, type PollOptions, waitUntil } from '../../runs/engine/wait-until.js';
 import { requestsAtOnce } from '../../side-by-side.js';
+import type { Expiries } from './expiries.js';
+import { anyFault, demandMembers } from './members.js';
 import { isTemporary, type Migration, migrationParameter, parameterValue } from './plan/record.js';
 import { measureRoundTrip } from './plan/speed.js';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;
 
+/** Enough for an election, and the next count of a quorum queue. */
+const patienceMs = 15_000;
+
 /** The context of a migration's steps: its record in the cluster, and the current state with its time limit. */
 export class MigrationRun {
   readonly api: ManagementApi;
+  /** As the brokers counted them before this process locked the clients out. */
+  expiries: Expiries | undefined;
   #state: ClusterState = 'prepare';
   #timeout = 60;
   #reportedAt = 0;
@@ -71,12 +78,30 @@ export class MigrationRun {
     await deleteGlobalParameter(this.api, migrationParameter(this.record.vhost));
   }
 
-  /** Polls within the time limit of the state, also while no node answers. Throws TimedOut. */
+  /** True until a run in place sends its first deletion. */
+  get isReversible(): boolean {
+    const { way, deleting, done } = this.record;
+    return way === 'in-place' && deleting === undefined && !done.includes('replace');
+  }
+
+  /**
+   * Polls within the time limit of the state, also while no node answers. Throws TimedOut. If a failure would let the
+   * clients in, it does not wait for a node or an alarm, and throws MemberFault.
+   */
   wait(ask: Poll, options: Partial<PollOptions> = {}): Promise<void> {
     const { clock, signal } = this.engine;
     const helps = (error: CliError) => error instanceof Unavailable || error instanceof TimedOut;
     const report = (reason: string) => this.report(reason);
-    return waitUntil(ask, { clock, signal, helps, report, timeout: this.#timeout, every: 250, ...options });
+    let checkAt = clock.now() + patienceMs;
+    const askOrGiveUp: Poll = async (progressed) => {
+      const { access, aborting } = this.record;
+      if (access !== undefined && (aborting || this.isReversible) && clock.now() >= checkAt) {
+        checkAt = clock.now() + 2000;
+        await demandMembers(this, anyFault);
+      }
+      return ask(progressed);
+    };
+    return waitUntil(askOrGiveUp, { clock, signal, helps, report, timeout: this.#timeout, every: 250, ...options });
   }
 
   /** Like `wait` for a poll that moves messages. The first move has its own limit; only its repetitions count. */
@@ -148,7 +173,13 @@ export class MigrationRun {
     await list().catch((error: unknown) =>
       error instanceof QueueUnlisted && ifUnlisted === 'wait' ? this.wait(list) : Promise.reject(error),
     );
-    return new Map(queues.map((queue) => [queue.name ?? '', queue]));
+    return new Map(queues.map((queue) => [queue.name ?? '', withoutFalseCount(queue)]));
+  }
+
+  /** Returns the node of each queue, or of its leader. */
+  async homes(): Promise<ReadonlyMap<string | undefined, string | undefined>> {
+    const queues = await listQueueRecords(this.api, this.record.vhost, ['node']);
+    return new Map(queues.map(({ name, node }) => [name, node]));
   }
 
   /** Like `queues`, but waits until each of the named queues has a count or does not exist. */
@@ -161,6 +192,12 @@ export class MigrationRun {
     });
     return queues;
   }
+}
+
+/** A quorum queue without a leader or a majority reports 0, or an old count. */
+function withoutFalseCount(queue: Queue): Queue {
+  const { messages: _, ...uncounted } = queue;
+  return queue.type === 'quorum' && ['down', 'minority'].includes(queue.state ?? '') ? uncounted : queue;
 }
 
 /** True if the queue exists and gives no count. */

@@ -2,7 +2,7 @@ import { isFound } from '../../api/refusals.js';
 import { whoAmI } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
 import { CheckFailed, Locked } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
+import { type Engine, Paused } from '../../runs/engine/engine.js';
 import type { Abort, ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { noteApplications } from '../../runs/steps/watch-applications.js';
 import { abortInPlace, abortLines } from './abort-in-place.js';
@@ -14,7 +14,9 @@ import { convertInPlace } from './in-place.js';
 import { MigrationRun } from './migration-run.js';
 import type { MigrationRunPlan } from './options.js';
 import { parseMigration, readMigration } from './plan/record.js';
-import { inForm } from './plan/targets.js';
+import { inForm, replacedQueues } from './plan/targets.js';
+import { wasQuorum } from './quorum-sources.js';
+import { undoAttempt } from './reopen.js';
 import { planRun } from './run-plan.js';
 import { migrationStatus, queuesOf } from './status.js';
 import { watchAfterMigration } from './watch-clients.js';
@@ -109,13 +111,25 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
   const { vhost, into = vhost } = run.record;
   try {
     for (const name of new Set([vhost, into])) await borrowPermissions(run, name);
+    await noteEarlierDeletions(run);
     return await work();
   } catch (error) {
     if (error instanceof Locked) throw error;
     await endShovels(run);
+    const mayUndo = run.isReversible && run.record.access !== undefined && !run.record.aborting;
+    const failure = mayUndo && error instanceof Paused ? await undoAttempt(run, error) : error;
     const { access, aborting } = run.record;
     const until = aborting ? `this succeeds: ${run.command('abort')}` : 'you resume or abort this run';
     if (access !== undefined) run.warn(`clients are kept out of ${access.vhost} until ${until}`);
-    throw error;
+    throw failure;
   }
+}
+
+/** A record without a version does not say whether its run has deleted a queue. */
+async function noteEarlierDeletions(run: MigrationRun): Promise<void> {
+  const { version, done, access } = run.record;
+  if (version !== undefined || !run.isReversible || !done.includes('move-out') || access === undefined) return;
+  const present = await run.queues(run.record.vhost, 'name');
+  const deleted = replacedQueues(run.record).filter((queue) => wasQuorum(queue) && !present.has(queue.name));
+  await run.save({ deleting: deleted.map(({ name }) => name) });
 }

@@ -15,18 +15,20 @@ import { CheckFailed, DataError } from '../../errors.js';
 import { policyMismatches, typeOfQueue } from '../../queues/quorum/convert.js';
 import { reassignPolicies } from '../../queues/quorum/policies.js';
 import { mergeDefinitions } from '../../queues/quorum/settings.js';
-import { declareEntrance } from '../../queues/rules/entrance.js';
 import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../queues/rules/routes.js';
 import { mapSideBySide } from '../../side-by-side.js';
 import { setConnectionLimit } from './access.js';
 import { openRelays } from './entrances.js';
 import { countAll, declarePlanned, moveToHolding, renewLeases } from './holding.js';
 import { restoreRings } from './keep-keys.js';
+import { awaitMembers, demandMembers, findOtherSide, MemberFault } from './members.js';
 import { isSilent, type MigrationRun, messagesIn } from './migration-run.js';
+import { finishDeletions } from './old-replicas.js';
 import { isTemporary, temporaryName } from './plan/record.js';
-import { haveSameArguments, inForm, isKept, isLeased, replacedQueues, typesOf } from './plan/targets.js';
+import { haveSameArguments, inForm, isKept, isLeased, isPlaceholder, replacedQueues, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { closeWithCurrentCounts, wasQuorum } from './quorum-sources.js';
+import { bindRelay, divert } from './relays.js';
 import { stopShovels } from './shovel-pool.js';
 
 /**
@@ -43,26 +45,32 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
     } catch (error) {
       // The broker refuses to delete a queue that a dead letter has just reached.
       const isLate = error instanceof DataError && (await filledSources(run)).length > 0;
-      if (!isLate || attempts === 1) throw error;
+      const mayReturn = error instanceof MemberFault && error.fault !== 'split' && !run.isReversible;
+      if (!(isLate || mayReturn) || attempts === 1) throw error;
     }
   }
   await restoreRings(run);
   await reassignPolicies(api, vhost, run.version);
   await run.wait(() => compareWithPlan(run));
+  await awaitMembers(run, findOtherSide);
+  if (run.record.deleting?.length) await run.save({ deleting: [] });
   await setConnectionLimit(api, vhost, undefined);
 }
 
 async function replaceOldQueues(run: MigrationRun): Promise<void> {
   const { vhost, queues } = run.record;
-  await restoreQueues(run);
+  await finishDeletions(run);
   const old = inForm('old', queues, await run.queues());
+  const isOld = new Set(old);
+  const others = queues.filter((queue) => !isOld.has(queue));
+  await run.countedQueues(others.map(({ name }) => name));
+  await restoreQueues(run, undefined, others);
+  await renewLeases(run, old);
+  if (old.length > 0) await (run.isReversible ? demandMembers(run) : awaitMembers(run));
   const quorum = old.filter(wasQuorum);
-  // No deletion of a quorum queue can demand that it is empty, so its relay must catch dead letters before the proof.
-  if (quorum.length > 0) {
-    await stopShovels(run, { from: vhost, to: vhost });
-    const bindings = byQueue(await saveBindings(run, quorum));
-    await run.each('opening relays', quorum, (queue) => bindRelay(run, queue, bindings.get(queue.name) ?? []));
-  }
+  // No deletion of a quorum queue can demand that it is empty, so nothing may reach it after the proof.
+  if (quorum.length > 0) await stopShovels(run, { from: vhost, to: vhost });
+  await divert(run, quorum);
   await run.repeatMove(async () => {
     const answer = await closeWithCurrentCounts(
       run,
@@ -79,7 +87,19 @@ async function replaceOldQueues(run: MigrationRun): Promise<void> {
   await stopShovels(run, { from: vhost, to: vhost });
   const bindings = byQueue(await saveBindings(run, old));
   const relays = await openRelays(run, [...bindings.keys()]);
-  await run.each('replacing queues', old, (queue) => replaceQueue(run, queue, bindings.get(queue.name) ?? [], relays));
+  if (old.length === 0) return;
+  const [homes, current] = await Promise.all([run.homes(), explicitBindings(run, vhost)]);
+  const [bound, { clock }] = [byQueue(current), run.engine];
+  let check = { at: clock.now(), passed: demandMembers(run) };
+  await check.passed;
+  await run.save({ deleting: quorum.map(({ name }) => name) });
+  await run.each('replacing queues', old, async (queue) => {
+    const own = bindings.get(queue.name) ?? [];
+    await bindRelay(run, queue.name, own, bound, relays);
+    if (clock.now() - check.at > 1000) check = { at: clock.now(), passed: demandMembers(run) };
+    await check.passed;
+    await replaceQueue(run, queue, own, homes.get(queue.name));
+  });
 }
 
 /** Names the queues that should be empty by now, and are not. */
@@ -93,31 +113,16 @@ async function replaceQueue(
   run: MigrationRun,
   queue: PlannedQueue,
   bindings: readonly Binding[],
-  relays: ReadonlySet<string>,
+  node: string | undefined,
 ): Promise<void> {
   const { api, record } = run;
   const { vhost } = record;
-  if (!wasQuorum(queue)) await bindRelay(run, queue, bindings, relays);
   await deleteQueue(api, vhost, queue.name, wasQuorum(queue) ? {} : { ifEmpty: true, ifUnused: true });
-  await declarePlanned(run, queue);
+  // A member that has failed since the last check keeps its replica.
+  if (wasQuorum(queue)) await demandMembers(run);
+  await declarePlanned(run, queue, queue.arguments, node);
   await mapSideBySide(bindings, (binding) => addBinding(run, vhost, binding));
   if (bindings.length > 0) await deleteExchange(api, vhost, temporaryName(queue.name, 'relay'));
-}
-
-/** The relay catches messages that the broker routes by itself, and keeps auto-delete exchanges alive. */
-async function bindRelay(
-  run: MigrationRun,
-  { name }: PlannedQueue,
-  bindings: readonly Binding[],
-  open?: ReadonlySet<string>,
-): Promise<void> {
-  const { vhost } = run.record;
-  const relay = temporaryName(name, 'relay');
-  if (bindings.length > 0 && !open?.has(relay))
-    await declareEntrance(run, vhost, relay, temporaryName(name, 'holding'));
-  await mapSideBySide(bindings, (binding) =>
-    addBinding(run, vhost, { ...binding, destination: relay, destination_type: 'exchange' }),
-  );
 }
 
 /** Repairs interrupted replacements and expired queues: declares the missing ones, adds their saved bindings and removes their relays. */
@@ -134,21 +139,25 @@ export async function restoreQueues(
     queues.filter(({ name }) => !present.has(name)),
     (queue) => declarePlanned(run, queue, argumentsOf(queue)),
   );
-  await renewLeases(run);
+  await renewLeases(run, queues);
   const [names, current] = await Promise.all([listExchangeNames(api, vhost), explicitBindings(run, vhost)]);
   const exchanges = new Set(names);
   // A relay that nothing is bound to is only prepared.
   const inUse = new Set(current.map(({ destination }) => destination));
   const hasSource = ({ source = '' }: Binding) => exchanges.has(source);
-  for (const binding of lacking(current, bindings)) {
-    // A queue that is down cannot be bound. Without a relay it is not being replaced, and its bindings return with it.
-    const { destination = '' } = binding;
-    if (isSilent(present, destination) && !inUse.has(temporaryName(destination, 'relay'))) continue;
+  // A queue that is down cannot be bound. Its bindings return with it, or its relay keeps them.
+  const ready = new Set<unknown>(
+    queues.map(({ name }) => name).filter((name) => !isSilent(present, name) && !isPlaceholder(present.get(name))),
+  );
+  for (const binding of lacking(current, bindings).filter(({ destination }) => ready.has(destination))) {
     if (hasSource(binding)) await addBinding(run, vhost, binding);
     else run.warn(`exchange ${binding.source} no longer exists, so queue ${binding.destination} is not bound to it`);
   }
   if (!bindings.every(hasSource)) await run.save({ bindings: bindings.filter(hasSource) });
-  const relays = queues.map(({ name }) => temporaryName(name, 'relay')).filter((name) => inUse.has(name));
+  const relays = queues
+    .filter(({ name }) => ready.has(name))
+    .map(({ name }) => temporaryName(name, 'relay'))
+    .filter((name) => inUse.has(name));
   await run.each('deleting temporary exchanges', relays, (name) => isFound(deleteExchange(api, vhost, name)));
 }
 
@@ -157,7 +166,8 @@ export async function saveBindings(run: MigrationRun, queues: readonly PlannedQu
   const names = new Set(queues.map(({ name }) => name));
   const isOwn = ({ destination = '', destination_type }: Binding) =>
     destination_type === 'queue' && names.has(destination);
-  const current = (await explicitBindings(run, run.record.vhost)).filter(isOwn);
+  const all = await explicitBindings(run, run.record.vhost);
+  const current = all.filter(isOwn);
   if (current.some((binding) => hasVoidValue(binding.arguments))) {
     const lost = voidBindings(await readRoutes(run.api, run.record.vhost))
       .filter(isOwn)
@@ -165,14 +175,17 @@ export async function saveBindings(run: MigrationRun, queues: readonly PlannedQu
     if (lost.length > 0)
       throw new CheckFailed(`${voidProblem}: ${joinNames(lost)}`, { hint: `Abort this run. ${voidAdvice}` });
   }
-  // A queue with `expires` may have expired since its bindings were saved.
-  const leased = new Set<unknown>(queues.filter(isLeased).map(({ name }) => name));
+  // Since its bindings were saved, a queue may have passed them to its relay, or have expired with its clients out.
+  const inUse = new Set(all.map(({ destination }) => destination));
+  const mayLack = (queue: PlannedQueue) =>
+    inUse.has(temporaryName(queue.name, 'relay')) || (isLeased(queue) && run.record.access !== undefined);
+  const incomplete = new Set<unknown>(queues.filter(mayLack).map(({ name }) => name));
   const saved = run.record.bindings ?? [];
   const own = [
     ...current,
     ...lacking(
       current,
-      saved.filter((binding) => isOwn(binding) && leased.has(binding.destination)),
+      saved.filter((binding) => isOwn(binding) && incomplete.has(binding.destination)),
     ),
   ];
   await run.save({ bindings: [...saved.filter((binding) => !isOwn(binding)), ...own] });
@@ -190,7 +203,7 @@ export async function missingBindings(run: MigrationRun, vhost: string, wanted: 
   return lacking(await explicitBindings(run, vhost), wanted);
 }
 
-function lacking(current: readonly Binding[], wanted: readonly Binding[]): readonly Binding[] {
+export function lacking(current: readonly Binding[], wanted: readonly Binding[]): readonly Binding[] {
   const keyOf = (binding: Binding) =>
     JSON.stringify([binding.source, binding.destination_type, binding.destination, binding.routing_key]);
   const present = grouped(current, keyOf);
@@ -210,7 +223,7 @@ export function addBinding({ api }: MigrationRun, vhost: string, binding: Bindin
   );
 }
 
-const byQueue = (bindings: readonly Binding[]) => grouped(bindings, ({ destination = '' }) => destination);
+export const byQueue = (bindings: readonly Binding[]) => grouped(bindings, ({ destination = '' }) => destination);
 
 export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
   const groups = new Map<string, T[]>();

@@ -11,6 +11,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type ClusterState, inPlaceStates } from '../../cluster/runs/state-name.js';
+import { storedVersion } from '../../cluster/runs/stored-version.js';
 import { CheckFailed } from '../../errors.js';
 import { collectItems } from '../../items.js';
 import { federatedExchanges } from '../../queues/rules/routes.js';
@@ -31,6 +32,7 @@ import { messagesText, speedText, vhostLines } from './plan/report.js';
 import { referenceSpeed, totalOf } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
 import { convertedQueues, planVhost } from './plan/vhost-plan.js';
+import { pendingDeadLetters } from './plan/window-checks.js';
 import { awaitsFinish, connectedClientLines, unfinishedError } from './status.js';
 
 interface Planned {
@@ -75,6 +77,7 @@ export function planOf(
   }: Migration,
 ): MigrationRunPlan {
   const task: Migration = {
+    version: storedVersion,
     way,
     command,
     vhost,
@@ -205,6 +208,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
     ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('access', bufferPolicyFindings(survey, vhost), '')),
+    ...pendingDeadLetters(queues).map((found) => ({ ...found, check: 'queues' })),
     ...about('access', 'warning', strangers, `users of ${from} have no permissions in ${to}`),
     ...about(
       'links',

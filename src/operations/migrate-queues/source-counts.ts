@@ -10,6 +10,8 @@ const rowsPerRequest = 16;
 /** The lengths of the queues that a move empties. */
 export class SourceCounts {
   #queues = new Map<string, Queue>();
+  /** Only a list has their counts. */
+  #quorum = new Set<string>();
 
   constructor(
     readonly run: MigrationRun,
@@ -31,11 +33,17 @@ export class SourceCounts {
       if (moving.every((name) => counted.has(name))) return;
     }
     this.#queues = new Map(await run.countedQueues(names, vhost));
+    this.#quorum = new Set(names.filter((name) => this.#queues.get(name)?.type === 'quorum'));
   }
 
   async #ask(names: readonly string[]): Promise<readonly Queue[]> {
     const { api, version } = this.run;
-    if (!hasFeature(version, 'current_counts_of_one_queue') || names.length * rowsPerRequest > this.#queues.size)
+    const hasQuorum = names.some((name) => this.#quorum.has(name));
+    if (
+      hasQuorum ||
+      !hasFeature(version, 'current_counts_of_one_queue') ||
+      names.length * rowsPerRequest > this.#queues.size
+    )
       return listQueues(api, this.vhost, ['messages']);
     return mapSideBySide(names, async (name) => {
       const request = getQueue(api, this.vhost, name);

@@ -29,6 +29,7 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
   overrides: {
     ...rollingUpgradeSpec.overrides,
     'moved-keys': 'with --migrate-queues: continue even if a consistent-hash exchange will send keys to other queues',
+    shortfall: 'with resume and --migrate-queues: accept that messages are missing in the queues that the pause named',
     'missing-messages': 'alias of --allow-message-loss',
     'message-loss':
       'with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move',

@@ -51,7 +51,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   prepare: 'adding policies and holding queues',
   'lock-out': 'keeping clients out of the virtual host',
   'move-out': 'moving messages out of their queues',
-  replace: 'replacing the empty queues with quorum queues',
+  replace: 'deleting the empty queues and declaring them again',
   'move-in': 'moving the held messages back',
   'let-in': 'letting clients in',
   'clean-up': 'removing temporary objects',

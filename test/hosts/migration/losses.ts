@@ -69,13 +69,14 @@ export function describeLosses(lab: () => Lab): void {
       await takeOne(holding);
       expect(await ends(75, ['resume'])).toContain('orders (5 before the move, 4 after it)');
       expect((await scene.types()).orders).toBe('classic');
-      const message = { routing_key: holding, properties: {}, payload: '0', payload_encoding: 'string' };
+      const message = { routing_key: 'orders', properties: {}, payload: '0', payload_encoding: 'string' };
       await scene.in('POST', 'exchanges/V/amq.default/publish', message);
       await ends(137, ['resume'], (write) => write.includes('"state":"move-in"'));
       await takeOne(holding);
       expect(await ends(75, ['resume'])).toContain('fewer messages arrived than were held');
       expect(Object.keys(await scene.types())).toContain(holding);
-      expect(await ends(0, ['resume', '--allow-message-loss'])).toContain('1 message expired or went missing');
+      await scene.connect();
+      expect(await ends(0, ['resume', '--allow-shortfall'])).toContain('2 messages expired or went missing');
     });
 
     test('finish pauses on a shortfall, and explains the skipped comparison once a client connects', async () => {

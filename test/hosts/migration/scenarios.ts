@@ -158,8 +158,9 @@ export function describeMigration(lab: () => Lab): void {
   sweep('deletes nothing if the counts differ, until the user accepts that', async () => {
     await scene.fill('orders', 5);
     await scene.fill('orders', 3, { properties: { expiration: 1 } });
-    expect(await ends(75, run())).toMatch(/clients are kept out of[\s\S]*orders \(8 before the move, 5 after it\)/);
+    expect(await ends(75, run())).toMatch(/orders \(8 before the move, 5 after it\)[\s\S]*clients may use/);
     expect((await scene.types()).orders).toBe('classic');
+    await scene.fill('orders', 0);
     expect(await ends(0, ['resume', '--allow-missing-messages'])).toContain('3 messages expired');
     expect(await contents('orders')).toEqual(numbers(5));
   });

@@ -56,7 +56,14 @@ export const versionsIn = ({ world }: Scene): readonly string[] => [...new Set(w
 export const simulatedMigration: ClusterProcedure = {
   plan: async (cluster, { members }, options) => {
     const queues = current?.queues.filter(({ type }) => type === 'classic') ?? [];
-    const task = JSON.stringify({ vhost: '/', queues, predictedSeconds: 12 * queues.length });
+    const task = JSON.stringify({
+      way: 'in-place',
+      vhost: '/',
+      copies: [],
+      done: [],
+      queues,
+      predictedSeconds: 12 * queues.length,
+    });
     const plan = { cluster: cluster.name, options, nodes: [], members: members.map(({ name }) => name), task };
     return { plan: { ...plan, toDo: queues.length > 0 ? ['replace'] : [] }, verdicts: [] };
   },

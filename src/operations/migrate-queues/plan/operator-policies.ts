@@ -15,7 +15,8 @@ import { policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { about, advisingSelection } from './findings.js';
 import { isTemporary, temporaryName } from './record.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
-import { convertedQueues, type VhostPlan } from './vhost-plan.js';
+import { typesOf } from './targets.js';
+import { convertedQueues, type PlannedQueue, type VhostPlan } from './vhost-plan.js';
 
 /** Blocks a run that would have to write a read-only operator policy. */
 export function operatorPolicyFindings(
@@ -115,10 +116,13 @@ export function limitingPolicies(
 /** Without a length limit, `overflow` has no effect. */
 const harmlessKey = /^(ha-.*|queue-version|max-in-memory-.*|target-group-size|overflow)$/;
 
-export const holdingQueuesOf = (queues: readonly { readonly name: string }[]): readonly PolicyUser[] =>
-  queues
-    .flatMap(({ name }) => [temporaryName(name, 'holding'), temporaryName(name, 'expired')])
-    .map((name) => ({ name, type: 'classic' }));
+export const holdingQueuesOf = (queues: readonly PlannedQueue[]): readonly PolicyUser[] =>
+  queues.flatMap((queue) =>
+    (['holding', 'expired'] as const).map((role) => ({
+      name: temporaryName(queue.name, role),
+      type: typesOf(queue).from,
+    })),
+  );
 
 export const buffersOf = (queues: readonly Queue[]): readonly PolicyUser[] =>
   queues.map(({ name = '' }) => ({ name: temporaryName(name, 'holding'), type: 'quorum' }));

@@ -7,7 +7,7 @@ import type { Cluster } from '../../../cluster/cluster.js';
 import { migrationParameterPrefix } from '../../../cluster/runs/lock-record.js';
 import { storedMigration, temporaryPrefix } from '../../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
-import { DataError } from '../../../errors.js';
+import { checkStored } from '../../../cluster/runs/stored-version.js';
 import type { PolicyCopy } from '../../../queues/quorum/policies.js';
 import type { Ring } from './hash-rings.js';
 import type { PlannedQueue } from './vhost-plan.js';
@@ -17,6 +17,8 @@ import type { PlannedQueue } from './vhost-plan.js';
  * describes, so that any machine can continue or undo it. It holds no secrets.
  */
 export interface Migration {
+  /** Absent means 1. */
+  readonly version?: number;
   /** After `beside`, `finish` empties the old virtual host, or `return` empties the new one. */
   readonly way: 'in-place' | 'beside' | 'finish' | 'return';
   /** Absent for `migrate-queues`. */
@@ -45,7 +47,19 @@ export interface Migration {
   /** Messages in each source queue once the clients were out; in place, in the order of `queues`. */
   readonly counted?: readonly number[] | undefined;
   /** Messages held for each of `queues` since `move-out`. */
-  readonly held?: readonly number[];
+  readonly held?: readonly number[] | undefined;
+  /** An earlier attempt has let the clients in again, and may have left messages held. */
+  readonly retried?: true;
+  /** Messages that went missing in such attempts. */
+  readonly missingBefore?: number;
+  /** Present from the first deletion on. It names the empty quorum queues whose deletion may be incomplete. */
+  readonly deleting?: readonly string[];
+  /** The holding queues were empty, and their deletion has begun. */
+  readonly emptied?: boolean;
+  /** The shortfall of `move-in`, which pauses the run once the clients are in. */
+  readonly lacking?: readonly { readonly name: string; readonly text: string }[];
+  /** The queues whose shortfall has paused the run, before or after their replacement. */
+  readonly shortfall?: { readonly replaced: boolean; readonly queues: readonly string[] };
   /** ms since 1970, before the first held message moved to its quorum queue. */
   readonly movingInSince?: number;
   /** Queues whose messages pass through a buffer on their way to another virtual host. */
@@ -117,12 +131,13 @@ export const readMigration = async (cluster: Cluster, vhost: string): Promise<Mi
 
 /** Throws DataError, which names `origin`. */
 export function parseMigration(text: unknown, origin = 'the plan of the run'): Migration {
-  try {
-    return parseJson(String(text), true) as Migration;
-  } catch (cause) {
-    const hint = `Restore it from exported definitions. Keep all queues named ${temporaryPrefix}*: they may hold messages.`;
-    throw new DataError(`${origin} is damaged: it is not valid JSON`, { hint, cause });
-  }
+  const hint = `Restore it from exported definitions. Keep all queues named ${temporaryPrefix}*: they may hold messages.`;
+  checkStored(String(text), {
+    origin,
+    hint,
+    fields: { way: 'string', vhost: 'string', queues: 'array', copies: 'array', done: 'array' },
+  });
+  return parseJson(String(text), true) as Migration;
 }
 
 /** Returns the virtual host that loses its messages in a migration to a new one, and the one that gets them. */

@@ -235,6 +235,8 @@ async function readQueues(api: ManagementApi, vhost: string, hasStatistics: bool
       'arguments',
       'policy',
       'messages',
+      'messages_ready',
+      'messages_unacknowledged',
       'state',
     ]),
     hasStatistics ? listQueues(api, vhost, slow) : [],

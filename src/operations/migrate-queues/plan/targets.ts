@@ -29,9 +29,15 @@ export const inForm = (
 ): readonly PlannedQueue[] =>
   planned.filter((queue) => {
     const [found, { from, to }] = [present.get(queue.name), typesOf(queue)];
-    if (found === undefined || isKept(queue) || typeOfQueue(found) !== (form === 'old' ? from : to)) return false;
+    if (found === undefined || isKept(queue) || isPlaceholder(found)) return false;
+    if (typeOfQueue(found) !== (form === 'old' ? from : to)) return false;
     return from !== to || haveSameArguments(found.arguments, form === 'old' ? queue.oldArguments : queue.arguments);
   });
+
+/** The argument of an empty queue that only occupies a name. */
+export const placeholderMark = 'x-rabbitctl-placeholder';
+
+export const isPlaceholder = (queue: Queue | undefined): boolean => queue?.arguments?.[placeholderMark] === true;
 
 /** Ignores the type, which only some versions add to the arguments. */
 export const haveSameArguments = (one: Settings = {}, other: Settings = {}): boolean =>

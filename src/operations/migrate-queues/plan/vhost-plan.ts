@@ -163,7 +163,7 @@ function deliveryLimitToSet({ 'delivery-limit': chosen }: Selection, version: st
   return hasFeature(version, 'meets_default_delivery_limit') ? highDeliveryLimit : undefined;
 }
 
-/** Predicts how long a run in place keeps clients out. It waits for the counts of quorum queues, old and new. */
+/** Predicts how long a run in place keeps clients out. It waits for the counts of quorum queues: old, holding and new. */
 export function outageSeconds(vhost: VhostSurvey, queues: readonly PlannedQueue[], speed: Speed): number {
   const work = { queues, bindings: bindingsOf(vhost, queues).length, connections: vhost.connections.length, hops: 2 };
   const counts = (side: 'from' | 'to') =>
@@ -171,7 +171,7 @@ export function outageSeconds(vhost: VhostSurvey, queues: readonly PlannedQueue[
       ? countingSeconds
       : 0;
   const first = queues.some((queue) => typesOf(queue).from === 'quorum') ? quorumCountLagMs / 1000 : 0;
-  return predictSeconds(work, speed) + first + counts('from') + counts('to');
+  return predictSeconds(work, speed) + first + 2 * counts('from') + counts('to');
 }
 
 /** Returns the bindings that lead to these queues. */

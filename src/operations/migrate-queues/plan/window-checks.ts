@@ -1,8 +1,10 @@
 import { type Advice, commandToType, say } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
+import type { Queue } from '../../../api/queues.js';
 import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
-import { deadLetterRoute, policyDefinitionOf } from '../../../queues/rules/policy.js';
+import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
+import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { about, advisingSelection, finding } from './findings.js';
 import { fallsIntoGap } from './kept-queues.js';
 import { isTemporary } from './record.js';
@@ -34,10 +36,60 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
       'the holding queues of another migration exist',
       say`To inspect it: ${commandToType('migrate-queues status')}`,
     ),
+    ...pendingDeadLetters(vhost.queues.filter(({ name = '' }) => held.has(name))),
+    ...(converted.length === 0 ? [] : lockOutLosses(vhost, held, plan.seconds, version)),
     ...finding(
       isTight(limit, vhost.queues.length),
       'warning',
       `max-queues is ${limit}: the run lifts that limit for its temporary queues, and restores it at its end`,
+    ),
+  ];
+}
+
+/** With at-least-once dead-lettering, a quorum queue counts a dead letter until its target confirms it. */
+export const pendingDeadLetters = (queues: readonly Queue[]): readonly RunFinding[] =>
+  about(
+    'blocker',
+    queues.filter(
+      ({ type, messages, messages_ready: ready, messages_unacknowledged: unacknowledged }) =>
+        type === 'quorum' && Number(messages) > Number(ready) + Number(unacknowledged),
+    ),
+    'dead letters wait for their target, and cannot be moved from',
+    'Declare the dead letter exchange, and bind a queue with room to it. The broker tries again within 3 minutes.',
+  );
+
+/** The lock-out disconnects the consumers of all queues, and a shovel that stops is such a consumer too. */
+function lockOutLosses(
+  vhost: VhostSurvey,
+  held: ReadonlySet<unknown>,
+  seconds: number,
+  version: string,
+): readonly RunFinding[] {
+  const consumed = new Set(vhost.consumers.map(({ queue }) => queue?.name));
+  const policyOf = (queue: Queue) => policyDefinitionOf(queue, vhost, version);
+  const deliversOnce = (queue: Queue) =>
+    queue.type === 'quorum' && deliveryLimitOf(queue, policyOf(queue), version) === 0;
+  const inUse = vhost.queues.filter(({ name, messages }) => consumed.has(name) || (held.has(name) && messages !== 0));
+  const bystanders = inUse.filter((queue) => !held.has(queue.name) && !queue.exclusive && !queue.auto_delete);
+  const shortTtl = 1000 * Math.max(60, 3 * seconds);
+  return [
+    ...about(
+      'blocker',
+      inUse.filter((queue) => held.has(queue.name) && deliversOnce(queue)),
+      'the delivery limit is 0, so unacknowledged messages are dropped or dead-lettered when clients are disconnected or the move is interrupted',
+      'Let consumers empty these queues, and then stop them.',
+    ).map((found): RunFinding => ({ ...found, override: 'message-loss' })),
+    ...about(
+      'warning',
+      bystanders.filter(deliversOnce),
+      'other queues have the delivery limit 0, and drop or dead-letter their unacknowledged messages when clients are disconnected',
+      'Stop their consumers first.',
+    ),
+    ...about(
+      'warning',
+      bystanders.filter((queue) => limitOf('message-ttl', queue.arguments, policyOf(queue)) <= shortTtl),
+      'other queues have a short message TTL, so their messages can expire while their consumers are kept out',
+      'Stop their publishers first.',
     ),
   ];
 }

@@ -1,0 +1,95 @@
+// What a migration demands of the members before a step that cannot be undone.
+
+import { commandToType } from '../../advice.js';
+import { ApiUnavailable } from '../../api/errors.js';
+import { listFeatureFlags } from '../../api/feature-flags.js';
+import { path } from '../../api/management-api.js';
+import { joinNames } from '../../checks/finding.js';
+import { readMemberStates } from '../../cluster/member-states.js';
+import { asUnknown, CheckFailed } from '../../errors.js';
+import { hasKhepri } from '../../versions/khepri.js';
+import type { MigrationRun } from './migration-run.js';
+
+type Fault = 'split' | 'missing' | 'alarmed';
+
+/** A member keeps a step from being safe, or from advancing. The runner adds the remedy for a missing or split one. */
+export class MemberFault extends CheckFailed {
+  constructor(
+    readonly fault: Fault | 'unknown',
+    readonly nodes: readonly string[] = [],
+  ) {
+    const names = joinNames(nodes);
+    const problem = {
+      split: `a partition has split the cluster at ${names}`,
+      missing: `the cluster lacks ${names}`,
+      alarmed: `an alarm on ${names} keeps messages from moving`,
+      unknown: 'the cluster does not tell which members run',
+    }[fault];
+    super(problem, fault === 'missing' || fault === 'split' ? {} : { hint: `Check: ${commandToType('health')}` });
+  }
+}
+
+export const anyFault: readonly Fault[] = ['split', 'missing', 'alarmed'];
+
+/** Returns the first of these faults that the cluster has. Unknown members count as missing. */
+export async function findFault(
+  { api, engine }: MigrationRun,
+  faults: readonly Fault[] = ['split', 'missing'],
+): Promise<MemberFault | undefined> {
+  const states = await readMemberStates(api, { signal: engine.signal });
+  if (states === undefined) return faults.includes('missing') ? new MemberFault('unknown') : undefined;
+  const fault = faults.find((one) => states[one]?.length);
+  return fault && new MemberFault(fault, states[fault]);
+}
+
+/** Throws MemberFault. */
+export async function demandMembers(run: MigrationRun, faults?: readonly Fault[]): Promise<void> {
+  const fault = await findFault(run, faults);
+  if (fault !== undefined) throw fault;
+}
+
+/** The statistics show a partition up to this many ms after the network has returned. */
+const splitLagMs = 11_000;
+
+/** Waits until `find` finds no fault. Throws TimedOut, and MemberFault for a partition, which no wait ends. */
+export async function awaitMembers(run: MigrationRun, find = findFault): Promise<void> {
+  const { clock } = run.engine;
+  let trustedFrom = 0;
+  const ask = async () => {
+    const found = await find(run);
+    if (found?.fault === 'split') throw found;
+    if (found === undefined) return clock.now() >= trustedFrom || 'a member has just returned';
+    trustedFrom = clock.now() + splitLagMs;
+    const hint = `Going on without it could lose messages. To let the clients in meanwhile: ${run.command('abort')}`;
+    return { reason: found.message, hint, left: 1 };
+  };
+  await run.wait(ask, { every: 1000 });
+}
+
+/** With Mnesia, a member that runs apart can win when the partition ends, and then undoes all that it has missed. */
+export async function findOtherSide(run: MigrationRun): Promise<MemberFault | undefined> {
+  const found = await findFault(run);
+  if (found?.fault !== 'missing') return found;
+  const flags = await listFeatureFlags(run.api);
+  if (hasKhepri({ flags })) return undefined;
+  const missing = (await run.engine.cluster.members()).filter(({ name }) => found.nodes.includes(name));
+  const areStopped = await Promise.all(
+    missing.map(({ address }) =>
+      address.request('GET', path`whoami`, { deadline: 5000 }).then(
+        () => false,
+        (error: unknown) => (error instanceof ApiUnavailable ? error.why === 'refused' : asUnknown(error)),
+      ),
+    ),
+  );
+  return areStopped.every(Boolean) ? undefined : found;
+}
+
+/** Keeps a run open while the end of a partition could undo it. Throws CheckFailed. */
+export async function demandOneSide(run: MigrationRun): Promise<void> {
+  const cause = await findOtherSide(run);
+  if (cause === undefined) return;
+  throw new CheckFailed(`${cause.message}, so the end of a partition could undo this run`, {
+    hint: `When all members are together again: ${run.command(run.record.aborting ? 'abort' : 'resume')}`,
+    cause,
+  });
+}

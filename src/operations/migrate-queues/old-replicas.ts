@@ -1,0 +1,73 @@
+// Raft knows a quorum queue only by its name. A node that misses the deletion keeps its replica, which can win an
+// election in the next queue of that name and overwrite it. So the name stays unused until that node is back.
+
+import { commandToType } from '../../advice.js';
+import { deleteQueue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
+import { declareQueue } from '../../api/topology.js';
+import { joinNames } from '../../checks/finding.js';
+import { CheckFailed } from '../../errors.js';
+import type { Settings } from '../../queues/quorum/settings.js';
+import { connectionLimit, lockOut, refuseAllConnections } from './access.js';
+import { hasLeader } from './leaders.js';
+import { awaitMembers, demandMembers, findFault } from './members.js';
+import type { MigrationRun } from './migration-run.js';
+import { inForm, isPlaceholder, placeholderMark } from './plan/targets.js';
+
+/**
+ * Completes the interrupted deletions of quorum queues, and returns the names that the caller must declare again, with
+ * clients out. While a member is missing, an abort declares placeholders instead, which stay in `record.deleting`.
+ */
+export async function finishDeletions(run: MigrationRun): Promise<readonly string[]> {
+  const { vhost, deleting = [], aborting, access } = run.record;
+  if (deleting.length === 0) return [];
+  const present = await run.queues();
+  const gone = deleting.filter((name) => !present.has(name) || isPlaceholder(present.get(name)));
+  const old = inForm('old', run.record.queues, present).filter(({ name }) => deleting.includes(name));
+  if (!aborting && gone.length + old.length > 0) await awaitMembers(run);
+  const isWhole = !aborting || (await findFault(run)) === undefined;
+  // A cut request leaves a queue's record without replicas. The queue was empty, and nothing has reached it since.
+  const isClosed = access !== undefined && (await connectionLimit(run.api, vhost)) === 0;
+  await run.each('asking queues for their leaders', isClosed ? old : [], async ({ name }) => {
+    const isIntact = (await hasLeader(run, vhost, name)) ?? !isWhole;
+    if (!isIntact && !present.get(name)?.messages) gone.push(name);
+  });
+  const toClear = gone.filter((name) => isWhole || present.get(name)?.type !== 'classic');
+  if (toClear.length > 0) {
+    if (access === undefined) await lockOut(run, vhost);
+    await refuseAllConnections(run, vhost);
+  }
+  await run.each('removing old replicas', toClear, async (name) => {
+    if (!isWhole) return declarePlaceholder(run, vhost, name, refusing);
+    await removeOldReplicas(run, vhost, name);
+    await demandMembers(run);
+  });
+  await run.save({ deleting: isWhole ? [] : gone });
+  return isWhole ? gone : [];
+}
+
+/** Declares an empty or missing queue anew on every member and deletes it, which takes along the replicas of earlier queues of that name. */
+export async function removeOldReplicas(run: MigrationRun, vhost: string, name: string): Promise<void> {
+  const everywhere = { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': run.engine.plan.members.length };
+  await declarePlaceholder(run, vhost, name, everywhere);
+  await deleteQueue(run.api, vhost, name);
+}
+
+/** The broker would confirm and drop a message for a missing queue, and let a client declare it. */
+const refusing = { 'x-queue-type': 'classic', 'x-max-length': 0, 'x-overflow': 'reject-publish' };
+
+/** Replaces the queue, which must be empty or missing. */
+async function declarePlaceholder({ api }: MigrationRun, vhost: string, name: string, args: Settings): Promise<void> {
+  await isFound(deleteQueue(api, vhost, name));
+  const marked = { ...args, [placeholderMark]: true };
+  await declareQueue(api, vhost, name, { durable: true, auto_delete: false, arguments: marked });
+}
+
+export const placeholderError = (run: MigrationRun, names: readonly string[]): CheckFailed =>
+  new CheckFailed(`a missing member may keep an old replica, so these queues are unavailable: ${joinNames(names)}`, {
+    hint: [
+      'Their holding queues keep their messages, and those from their bindings. A placeholder refuses other messages, and declarations.',
+      `When the member is back: ${run.command('abort')}`,
+      `If it is lost for good, first remove it: ${commandToType('forget_cluster_node', ['NODE'])}`,
+    ].join('\n'),
+  });
