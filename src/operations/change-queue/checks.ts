@@ -8,6 +8,7 @@ import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { checkAmqp10Clients } from '../../runs/steps/moved-messages.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { grouped } from '../migrate-queues/bindings.js';
 import { clusterVerdicts } from '../migrate-queues/plan/cluster-checks.js';
 import { backlogLifetime } from '../migrate-queues/plan/expiring-backlog.js';
 import { about, allowedBy } from '../migrate-queues/plan/findings.js';
@@ -18,7 +19,6 @@ import { returnsLate, typesOf } from '../migrate-queues/plan/targets.js';
 import { vhostVerdicts } from '../migrate-queues/plan/vhost-checks.js';
 import { hasRelaxedNodes, type PlannedQueue, type VhostPlan } from '../migrate-queues/plan/vhost-plan.js';
 import { exchangeShovelWarning } from '../migrate-queues/plan/window-checks.js';
-import { grouped } from '../migrate-queues/replace.js';
 import { linkVerdicts } from '../migrate-queues/run-plan.js';
 
 /** Runs the checks of a migration in place, and those of the new arguments. Throws API errors. */

@@ -16,6 +16,7 @@ import type { Settings } from '../../queues/quorum/settings.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
+import { addBinding, explicitBindings, grouped, missingBindings } from './bindings.js';
 import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import { restoreRings, saveRings } from './keep-keys.js';
@@ -26,7 +27,7 @@ import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
 import { subscribersText } from './plan/report.js';
 import { isCopied, isDeclarable } from './plan/vhost-plan.js';
-import { addBinding, compareWithPlan, explicitBindings, grouped, missingBindings } from './replace.js';
+import { compareWithPlan } from './replace.js';
 
 export const besideStates = ['copy', 'federate', 'let-in'] as const;
 

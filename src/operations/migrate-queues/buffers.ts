@@ -2,17 +2,14 @@
 // limit within moments and drop it. Such a queue is emptied into a buffer first: a holding queue without any limit.
 // A buffer is a quorum queue too, because a classic queue refuses messages while its node is down.
 
-import { getMessages } from '../../api/messages.js';
 import { deleteQueue, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue } from '../../api/topology.js';
 import { CheckFailed } from '../../errors.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { reassignPolicies } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { hasFeature } from '../../versions/capabilities.js';
 import { setConnectionLimit } from './access.js';
 import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
 import { removeEntrances } from './entrances.js';
@@ -24,6 +21,7 @@ import { buffersOf } from './plan/operator-policies.js';
 import { temporaryName } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
 import { isPlaceholder } from './plan/targets.js';
+import { leadersAreEmpty, quorumWithoutLimit } from './quorum-sources.js';
 import { stopShovels } from './shovel-pool.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
@@ -63,11 +61,6 @@ export async function moveAcross(
   await moveMessages(run, onward, route);
 }
 
-export const quorumWithoutLimit = ({ version }: MigrationRun): Settings => ({
-  'x-queue-type': 'quorum',
-  ...(hasFeature(version, 'default_delivery_limit') && { 'x-delivery-limit': -1 }),
-});
-
 const fromBuffer = (queue: string, backlog?: Backlog): Move => ({
   name: temporaryName(queue, 'in'),
   source: bufferOf(queue),
@@ -102,25 +95,6 @@ async function declareBuffers(
     },
   );
   await reassignPolicies(run.api, vhost, run.version);
-}
-
-/** A quorum queue with a single active consumer refuses every fetch, even while it is empty. */
-export const refusesFetch = (queue: Queue): boolean =>
-  typeOfQueue(queue) === 'quorum' && queue.arguments?.['x-single-active-consumer'] === true;
-
-/** Only a fetch asks the leader of a quorum queue. It puts a message back, if there is one. */
-export async function leadersAreEmpty(
-  run: MigrationRun,
-  vhost: string,
-  names: readonly string[],
-): Promise<true | string> {
-  let filled: string | undefined;
-  await run.each('checking that queues are empty', names, async (name) => {
-    if (filled !== undefined) return;
-    const found = await getMessages(run.api, vhost, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 });
-    if (found.length > 0) filled = name;
-  });
-  return filled === undefined || `queue ${filled} is not empty yet`;
 }
 
 /** Returns the buffered messages to their sources and deletes the buffers. No shovel of the run may be running. */

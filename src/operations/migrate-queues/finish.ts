@@ -19,7 +19,7 @@ import {
   shovelsWithoutUser,
 } from './access.js';
 import { besideStates, copyTopology, federate, nextCommands, stopFederation } from './beside.js';
-import { bufferOf, leadersAreEmpty, moveAcross, refusesFetch, removeBuffers, returnBuffered } from './buffers.js';
+import { bufferOf, moveAcross, removeBuffers, returnBuffered } from './buffers.js';
 import { connectionsIn, hasNoUser } from './connections.js';
 import {
   awaitQuorumCounts,
@@ -40,6 +40,7 @@ import { refuseOverflow, restoreOverflow } from './overflow.js';
 import { directionOf, isTemporary, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { isDeclarable } from './plan/vhost-plan.js';
+import { leadersAreEmpty, refusesFetch } from './quorum-sources.js';
 import { letInAfter } from './reopen.js';
 import { stopShovels } from './shovel-pool.js';
 

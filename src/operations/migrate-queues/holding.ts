@@ -20,7 +20,6 @@ import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.js';
 import { readRoutes } from '../../queues/rules/routes.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { leadersAreEmpty, quorumWithoutLimit } from './buffers.js';
 import { awaitQuorumCounts } from './counts.js';
 import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
@@ -43,7 +42,7 @@ import {
 } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { liftQueueLimit } from './queue-limit.js';
-import { wasQuorum } from './quorum-sources.js';
+import { leadersAreEmpty, quorumWithoutLimit, wasQuorum } from './quorum-sources.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 

@@ -9,6 +9,7 @@ import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { lockOut, restoreAccess, returnPermissions } from './access.js';
+import { saveBindings } from './bindings.js';
 import {
   awaitQuorumCounts,
   checkRoom,
@@ -56,7 +57,7 @@ import type { PlannedQueue } from './plan/vhost-plan.js';
 import { restoreQueueLimit } from './queue-limit.js';
 import { wasQuorum } from './quorum-sources.js';
 import { divert, fedByDeadLetters } from './relays.js';
-import { replaceQueues, restoreQueues, saveBindings } from './replace.js';
+import { replaceQueues, restoreQueues } from './replace.js';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */
 export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {

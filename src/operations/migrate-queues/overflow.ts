@@ -13,12 +13,12 @@ import { currentPolicy, exactPatterns, withDefaults } from '../../queues/quorum/
 import { limitOf, policyDefinitionOf } from '../../queues/rules/policy.js';
 import { overflowInMove } from '../../queues/rules/room.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { grouped } from './bindings.js';
 import { allowsLoss, awaitQuorumCounts, readPolicies } from './counts.js';
 import { priorityAbove } from './entrances.js';
 import { removeTemporaryPolicies, writePolicy } from './holding.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { digest, isTemporary, temporaryPrefix } from './plan/record.js';
-import { grouped } from './replace.js';
 
 const prefix = `${temporaryPrefix}overflow-`;
 

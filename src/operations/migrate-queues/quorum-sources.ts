@@ -1,8 +1,12 @@
 // A quorum queue publishes its count late, and the broker deletes it even if it has messages.
 
+import { getMessages } from '../../api/messages.js';
+import type { Queue } from '../../api/queues.js';
+import { typeOfQueue } from '../../queues/quorum/convert.js';
+import type { Settings } from '../../queues/quorum/settings.js';
 import { isServing } from '../../queues/shards.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { refuseAllConnections, setConnectionLimit } from './access.js';
-import { leadersAreEmpty, refusesFetch } from './buffers.js';
 import { connectionsIn, hasNoUser } from './connections.js';
 import { awaitQuorumCounts } from './counts.js';
 import type { MigrationRun } from './migration-run.js';
@@ -31,3 +35,27 @@ export async function closeWithCurrentCounts(run: MigrationRun, names: readonly 
   const leaderless = names.find((name) => !isServing(now.get(name)?.state));
   return leaderless === undefined || `queue ${leaderless} does not answer`;
 }
+
+/** A quorum queue with a single active consumer refuses every fetch, even while it is empty. */
+export const refusesFetch = (queue: Queue): boolean =>
+  typeOfQueue(queue) === 'quorum' && queue.arguments?.['x-single-active-consumer'] === true;
+
+/** Only a fetch asks the leader of a quorum queue. It puts a message back, if there is one. */
+export async function leadersAreEmpty(
+  run: MigrationRun,
+  vhost: string,
+  names: readonly string[],
+): Promise<true | string> {
+  let filled: string | undefined;
+  await run.each('checking that queues are empty', names, async (name) => {
+    if (filled !== undefined) return;
+    const found = await getMessages(run.api, vhost, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 });
+    if (found.length > 0) filled = name;
+  });
+  return filled === undefined || `queue ${filled} is not empty yet`;
+}
+
+export const quorumWithoutLimit = ({ version }: MigrationRun): Settings => ({
+  'x-queue-type': 'quorum',
+  ...(hasFeature(version, 'default_delivery_limit') && { 'x-delivery-limit': -1 }),
+});

@@ -7,12 +7,12 @@ import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { mapSideBySide } from '../../side-by-side.js';
+import { addBinding, byQueue, explicitBindings, lacking, saveBindings } from './bindings.js';
 import { readPolicies } from './counts.js';
 import type { MigrationRun } from './migration-run.js';
 import { isTemporary, temporaryName } from './plan/record.js';
 import { replacedQueues } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { addBinding, byQueue, explicitBindings, lacking, saveBindings } from './replace.js';
 
 /** Moves the bindings of the queues to their relays. A message that comes between the two requests arrives twice. */
 export async function divert(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {

@@ -1,31 +1,23 @@
 import { listPolicies, type Policy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import {
-  type Binding,
-  bind,
-  deleteExchange,
-  hasVoidValue,
-  listBindings,
-  listExchangeNames,
-  sameArguments,
-} from '../../api/topology.js';
+import { type Binding, deleteExchange, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { policyMismatches, typeOfQueue } from '../../queues/quorum/convert.js';
 import { reassignPolicies } from '../../queues/quorum/policies.js';
 import { mergeDefinitions } from '../../queues/quorum/settings.js';
-import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../queues/rules/routes.js';
 import { mapSideBySide } from '../../side-by-side.js';
 import { setConnectionLimit } from './access.js';
+import { addBinding, byQueue, explicitBindings, lacking, missingBindings, saveBindings } from './bindings.js';
 import { openRelays } from './entrances.js';
 import { countAll, declarePlanned, moveToHolding, renewLeases } from './holding.js';
 import { restoreRings } from './keep-keys.js';
 import { awaitMembers, demandMembers, findOtherSide, MemberFault } from './members.js';
 import { isSilent, type MigrationRun, messagesIn } from './migration-run.js';
 import { finishDeletions } from './old-replicas.js';
-import { isTemporary, temporaryName } from './plan/record.js';
-import { haveSameArguments, inForm, isKept, isLeased, isPlaceholder, replacedQueues, typesOf } from './plan/targets.js';
+import { temporaryName } from './plan/record.js';
+import { haveSameArguments, inForm, isKept, isPlaceholder, replacedQueues, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { closeWithCurrentCounts, wasQuorum } from './quorum-sources.js';
 import { bindRelay, divert } from './relays.js';
@@ -159,76 +151,6 @@ export async function restoreQueues(
     .map(({ name }) => temporaryName(name, 'relay'))
     .filter((name) => inUse.has(name));
   await run.each('deleting temporary exchanges', relays, (name) => isFound(deleteExchange(api, vhost, name)));
-}
-
-/** Records the current bindings of the queues that are about to be deleted, and returns them. Throws CheckFailed for a void value. */
-export async function saveBindings(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly Binding[]> {
-  const names = new Set(queues.map(({ name }) => name));
-  const isOwn = ({ destination = '', destination_type }: Binding) =>
-    destination_type === 'queue' && names.has(destination);
-  const all = await explicitBindings(run, run.record.vhost);
-  const current = all.filter(isOwn);
-  if (current.some((binding) => hasVoidValue(binding.arguments))) {
-    const lost = voidBindings(await readRoutes(run.api, run.record.vhost))
-      .filter(isOwn)
-      .map(bindingText);
-    if (lost.length > 0)
-      throw new CheckFailed(`${voidProblem}: ${joinNames(lost)}`, { hint: `Abort this run. ${voidAdvice}` });
-  }
-  // Since its bindings were saved, a queue may have passed them to its relay, or have expired with its clients out.
-  const inUse = new Set(all.map(({ destination }) => destination));
-  const mayLack = (queue: PlannedQueue) =>
-    inUse.has(temporaryName(queue.name, 'relay')) || (isLeased(queue) && run.record.access !== undefined);
-  const incomplete = new Set<unknown>(queues.filter(mayLack).map(({ name }) => name));
-  const saved = run.record.bindings ?? [];
-  const own = [
-    ...current,
-    ...lacking(
-      current,
-      saved.filter((binding) => isOwn(binding) && incomplete.has(binding.destination)),
-    ),
-  ];
-  await run.save({ bindings: [...saved.filter((binding) => !isOwn(binding)), ...own] });
-  return own;
-}
-
-/** Lists the bindings without those of the default exchange and of temporary exchanges. */
-export async function explicitBindings({ api }: MigrationRun, vhost: string): Promise<readonly Binding[]> {
-  const all = await listBindings(api, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments']);
-  return all.filter(({ source = '' }) => source !== '' && !isTemporary({ name: source }));
-}
-
-/** Binding twice is not harmless: an old consistent-hash exchange would double the queue's share. */
-export async function missingBindings(run: MigrationRun, vhost: string, wanted: readonly Binding[]) {
-  return lacking(await explicitBindings(run, vhost), wanted);
-}
-
-export function lacking(current: readonly Binding[], wanted: readonly Binding[]): readonly Binding[] {
-  const keyOf = (binding: Binding) =>
-    JSON.stringify([binding.source, binding.destination_type, binding.destination, binding.routing_key]);
-  const present = grouped(current, keyOf);
-  return wanted.filter(
-    (binding) =>
-      !present.get(keyOf(binding))?.some((other) => sameArguments({ ...other.arguments }, { ...binding.arguments })),
-  );
-}
-
-export function addBinding({ api }: MigrationRun, vhost: string, binding: Binding): Promise<void> {
-  const { source = '', destination = '', routing_key = '' } = binding;
-  const destination_type = binding.destination_type === 'queue' ? 'queue' : 'exchange';
-  return bind(
-    api,
-    { vhost, source, destination, destination_type },
-    { routing_key, arguments: { ...binding.arguments } },
-  );
-}
-
-export const byQueue = (bindings: readonly Binding[]) => grouped(bindings, ({ destination = '' }) => destination);
-
-export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) if (groups.get(keyOf(item))?.push(item) === undefined) groups.set(keyOf(item), [item]);
-  return groups;
 }
 
 /** Returns true if the new queues in `vhost` have the planned arguments, bindings and policy, or else a difference. */

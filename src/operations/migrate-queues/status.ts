@@ -13,13 +13,13 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';
 import type { QueueStatus } from '../../runs/progress/status-text.js';
 import { nextCommands } from './beside.js';
+import { grouped } from './bindings.js';
 import { bufferOf } from './buffers.js';
 import { connectionsIn, connectionText, hasNoUser } from './connections.js';
 import { holdingNames } from './holding.js';
 import type { QueuesByName } from './migration-run.js';
 import type { MigrationRunPlan } from './options.js';
 import { type Migration, parseMigration, readMigrations } from './plan/record.js';
-import { grouped } from './replace.js';
 
 /** Names every queue that holds messages of an open migration or of the run with this plan. */
 export async function migrationStatus(cluster: Cluster, plan?: MigrationRunPlan): Promise<RunProgress> {
