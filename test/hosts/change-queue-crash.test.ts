@@ -54,7 +54,7 @@ for (const suite of ['3.13', 'forky'])
     test.each([...states, 'the gap'])('in %s, and aborted', async (state) => {
       const afterWrite = (write: string) =>
         state === 'the gap'
-          ? write.startsWith('DELETE') && write.includes(backlog)
+          ? write.startsWith('DELETE /api/queues/') && write.includes(backlog)
           : write.includes(`"state":"${state}"`);
       const killed = await scene.migrate(change('classic'), { afterWrite });
       expect(killed.code, killed.output).toBe(137);

@@ -54,7 +54,8 @@ export async function restoreAccess(run: MigrationRun, { staysClosed = false } =
     (row) => grant(run, vhost, row),
   );
   await setShovelsPaused(run, vhost, false);
-  await run.save({ access: undefined, windowSeconds: Math.max(0, run.engine.clock.now() - since) / 1000 });
+  const windowSeconds = (record.windowSeconds ?? 0) + Math.max(0, run.engine.clock.now() - since) / 1000;
+  await run.save({ access: undefined, windowSeconds });
 }
 
 export async function grant(run: MigrationRun, vhost: string, permission: Permission): Promise<void> {

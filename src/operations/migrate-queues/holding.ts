@@ -9,7 +9,7 @@ import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
-import { CheckFailed, DataError } from '../../errors.js';
+import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { collectItems } from '../../items.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
@@ -20,6 +20,7 @@ import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.js';
 import { readRoutes } from '../../queues/rules/routes.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { connectionLimit } from './access.js';
 import { awaitQuorumCounts } from './counts.js';
 import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
@@ -29,7 +30,7 @@ import { type Move, moveMessages } from './move.js';
 import { removeOldReplicas } from './old-replicas.js';
 import { keptQueues } from './plan/kept-queues.js';
 import { holdingQueuesOf, limitingPolicies } from './plan/operator-policies.js';
-import { isTemporary, temporaryName, temporaryPrefix } from './plan/record.js';
+import { isTemporary, type Migration, temporaryName, temporaryPrefix } from './plan/record.js';
 import {
   isKept,
   isLeased,
@@ -246,6 +247,10 @@ async function declareHolding(
 export const holdingNames = (queue: string) =>
   [temporaryName(queue, 'holding'), temporaryName(queue, 'expired')] as const;
 
+/** False before the first move, and once the holding queues are being deleted. */
+export const mayHold = ({ counted, retried, emptied }: Migration): boolean =>
+  (counted !== undefined || retried === true) && !emptied;
+
 export const heldFor = (queues: QueuesByName, name: string): number => messagesIn(queues, ...holdingNames(name));
 
 /** Counts the migrated queues and their holding queues. */
@@ -304,11 +309,16 @@ const emptyHolding = (run: MigrationRun, moves: readonly Move[]): Promise<void> 
 async function areFetchedEmpty(run: MigrationRun, names: readonly string[]): Promise<true | string> {
   if (!run.record.queues.some(wasQuorum)) return true;
   const present = await run.queues();
-  return leadersAreEmpty(
-    run,
-    run.record.vhost,
-    names.filter((name) => present.get(name)?.type === 'quorum'),
-  );
+  const quorum = names.filter((name) => present.get(name)?.type === 'quorum');
+  try {
+    return await leadersAreEmpty(run, run.record.vhost, quorum);
+  } catch (error) {
+    // A fetch needs a connection, and clients may have taken all.
+    const isRefused = error instanceof DataError || error instanceof NotPermitted || error instanceof Unavailable;
+    if (!isRefused || (await connectionLimit(run.api, run.record.vhost)) === undefined) throw error;
+    await awaitQuorumCounts(run);
+    return messagesIn(await run.countedQueues(quorum), ...quorum) === 0 || 'holding queues still have messages';
+  }
 }
 
 /** Sends the messages that expired while they were held to the dead letter exchanges of their queues. */
@@ -337,9 +347,10 @@ export async function forwardExpired(run: MigrationRun): Promise<void> {
 export async function removeHolding(run: MigrationRun): Promise<void> {
   const { api, record } = run;
   const names = record.queues.flatMap(({ name }) => holdingNames(name));
-  // A half-deleted quorum queue answers no question.
-  if (!record.emptied) await demandEmpty(run, names);
   const queues = await run.queues();
+  // A quorum queue that is half declared or half deleted answers no question.
+  if (mayHold(record) || (!record.emptied && names.some((name) => queues.get(name)?.messages)))
+    await demandEmpty(run, names);
   const holding = names.filter((name) => queues.has(name));
   const isQuorum = (name: string) => queues.get(name)?.type === 'quorum';
   if (holding.some(isQuorum)) await run.save({ emptied: true });

@@ -36,7 +36,7 @@ import {
 } from './holding.js';
 import { saveRings } from './keep-keys.js';
 import { demandLeaders } from './leaders.js';
-import { anyFault, demandMembers, demandOneSide } from './members.js';
+import { anyFault, awaitMembers, demandMembers, demandOneSide } from './members.js';
 import { type MigrationRun, messagesIn, type QueuesByName, sum } from './migration-run.js';
 import { finishDeletions } from './old-replicas.js';
 import type { MigrationRunOptions } from './options.js';
@@ -69,7 +69,7 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   const [wasReplacing, wasReplaced] = [run.record.done.at(-1) === 'move-out', run.record.done.at(-1) === 'replace'];
   await run.once('move-out', () => moveOut(run));
   await run.once('replace', async () => {
-    if (run.isReversible) await demandMembers(run, anyFault);
+    await (run.isReversible ? demandMembers(run, anyFault) : awaitMembers(run));
     await finishDeletions(run);
     if (wasReplacing) await demandLeaders(run);
     await checkHeld(run);

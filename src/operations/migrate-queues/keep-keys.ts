@@ -12,6 +12,7 @@ import { isPlaceholder } from './plan/targets.js';
 /** Records the rings before their first change. Throws CheckFailed if one cannot be kept. */
 export async function saveRings(run: MigrationRun): Promise<void> {
   const { api, engine, record } = run;
+  if (record.ringsChanged) return;
   const { rings, problem } = await readRings(engine.cluster, await readRoutes(api, record.vhost), record);
   if (problem !== undefined) keysMove(run, problem);
   if (rings.length > 0) await run.save({ rings });
@@ -24,6 +25,7 @@ export async function saveRings(run: MigrationRun): Promise<void> {
 export async function restoreRings(run: MigrationRun, vhost = run.record.vhost): Promise<void> {
   const { api, engine, record } = run;
   if (record.rings === undefined) return;
+  await markRings(run);
   const [queues, exchanges] = [await run.queues(vhost), new Set(await listExchangeNames(api, vhost))];
   const exists = ({ source = '', destination = '', destination_type }: Binding) =>
     exchanges.has(source) && (destination_type === 'queue' ? queues : exchanges).has(destination);
@@ -42,6 +44,7 @@ export async function restoreRings(run: MigrationRun, vhost = run.record.vhost):
       await bind(api, ends, { routing_key, arguments: { ...binding.arguments } });
     }
   });
+  if (!rings.flat().some(isDown)) await run.save({ ringsChanged: false });
   const now = await readRings(engine.cluster, await readRoutes(api, vhost), { ...record, vhost });
   const made = new Set(now.rings.map(orderOf));
   const others = rings.filter((ring) => ring.length > 1 && !made.has(orderOf(ring)));
@@ -50,11 +53,17 @@ export async function restoreRings(run: MigrationRun, vhost = run.record.vhost):
   keysMove(run, `rabbitctl could not confirm that consistent-hash exchanges have their old order: ${names}`);
 }
 
+/** Call it before a binding is removed. The recorded rings then stay until they are restored. */
+export async function markRings(run: MigrationRun): Promise<void> {
+  if (run.record.rings !== undefined && !run.record.ringsChanged) await run.save({ ringsChanged: true });
+}
+
 const orderOf = (ring: Ring): string =>
   JSON.stringify(ring.map((one) => [one.source, one.destination_type, one.destination]));
 
 function keysMove(run: MigrationRun, problem: string): void {
   const hint = 'That needs the node tool, and all bound queues running. To accept moved keys, add --allow-moved-keys.';
-  if (run.record.aborting || run.engine.plan.options.overrides.includes('moved-keys')) run.warn(problem);
+  if (run.record.aborting || run.isReopening || run.engine.plan.options.overrides.includes('moved-keys'))
+    run.warn(problem);
   else throw new CheckFailed(problem, { hint });
 }

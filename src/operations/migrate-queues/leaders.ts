@@ -68,7 +68,7 @@ export const noLeaderError = (names: readonly string[]): CheckFailed =>
   });
 
 /** Returns the quorum queues that have no leader even after an election; undefined if no node tool answers. */
-async function electLeaders({ engine }: MigrationRun, vhost: string): Promise<ReadonlySet<string> | undefined> {
+export async function electLeaders({ engine }: MigrationRun, vhost: string): Promise<ReadonlySet<string> | undefined> {
   await engine.lock.check();
   const expression = `Parent = self(),
     Leads = fun(Id, Ms) -> element(1, catch ra:members(Id, Ms)) =:= ok end,

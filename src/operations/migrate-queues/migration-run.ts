@@ -28,6 +28,8 @@ export class MigrationRun {
   readonly api: ManagementApi;
   /** As the brokers counted them before this process locked the clients out. */
   expiries: Expiries | undefined;
+  /** The run returns the messages and lets the clients in, also where some queues are down. */
+  isReopening = false;
   #state: ClusterState = 'prepare';
   #timeout = 60;
   #reportedAt = 0;
@@ -159,7 +161,9 @@ export class MigrationRun {
    */
   async queues(
     vhost = this.record.vhost,
-    ifUnlisted: 'wait' | 'name' | 'throw' = this.record.aborting && this.record.way === 'in-place' ? 'name' : 'wait',
+    ifUnlisted: 'wait' | 'name' | 'throw' = (this.record.aborting || this.isReopening) && this.record.way === 'in-place'
+      ? 'name'
+      : 'wait',
   ): Promise<QueuesByName> {
     const columns = ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy', 'messages', 'state'];
     const { into, queues: own } = this.record;

@@ -9,10 +9,11 @@ import { joinNames } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { connectionLimit, lockOut, refuseAllConnections } from './access.js';
-import { hasLeader } from './leaders.js';
+import { electLeaders, hasLeader } from './leaders.js';
 import { awaitMembers, demandMembers, findFault } from './members.js';
 import type { MigrationRun } from './migration-run.js';
-import { inForm, isPlaceholder, placeholderMark } from './plan/targets.js';
+import { inForm, isPlaceholder, placeholderMark, replacedQueues } from './plan/targets.js';
+import { wasQuorum } from './quorum-sources.js';
 
 /**
  * Completes the interrupted deletions of quorum queues, and returns the names that the caller must declare again, with
@@ -21,15 +22,20 @@ import { inForm, isPlaceholder, placeholderMark } from './plan/targets.js';
 export async function finishDeletions(run: MigrationRun): Promise<readonly string[]> {
   const { vhost, deleting = [], aborting, access } = run.record;
   if (deleting.length === 0) return [];
+  if (!aborting) await awaitMembers(run);
   const present = await run.queues();
   const gone = deleting.filter((name) => !present.has(name) || isPlaceholder(present.get(name)));
   const old = inForm('old', run.record.queues, present).filter(({ name }) => deleting.includes(name));
-  if (!aborting && gone.length + old.length > 0) await awaitMembers(run);
   const isWhole = !aborting || (await findFault(run)) === undefined;
   // A cut request leaves a queue's record without replicas. The queue was empty, and nothing has reached it since.
   const isClosed = access !== undefined && (await connectionLimit(run.api, vhost)) === 0;
+  let leaderless: ReturnType<typeof electLeaders> | undefined;
+  const hasLeaderByTool = async (name: string) => {
+    leaderless ??= electLeaders(run, vhost);
+    return leaderless.then((names) => names && !names.has(name));
+  };
   await run.each('asking queues for their leaders', isClosed ? old : [], async ({ name }) => {
-    const isIntact = (await hasLeader(run, vhost, name)) ?? !isWhole;
+    const isIntact = (await hasLeader(run, vhost, name)) ?? (await hasLeaderByTool(name)) ?? !isWhole;
     if (!isIntact && !present.get(name)?.messages) gone.push(name);
   });
   const toClear = gone.filter((name) => isWhole || present.get(name)?.type !== 'classic');
@@ -44,6 +50,18 @@ export async function finishDeletions(run: MigrationRun): Promise<readonly strin
   });
   await run.save({ deleting: isWhole ? [] : gone });
   return isWhole ? gone : [];
+}
+
+/** A record without a version does not say whether its run has deleted a queue, wholly or in part. */
+export async function noteEarlierDeletions(run: MigrationRun): Promise<void> {
+  const { version, vhost, done, access } = run.record;
+  if (version !== undefined || !run.isReversible || !done.includes('move-out') || access === undefined) return;
+  const [present, fault] = await Promise.all([run.queues(vhost, 'name'), findFault(run)]);
+  const deleting: string[] = [];
+  await run.each('asking queues for their leaders', replacedQueues(run.record).filter(wasQuorum), async ({ name }) => {
+    if (!present.has(name) || (!fault && (await hasLeader(run, vhost, name)) === false)) deleting.push(name);
+  });
+  await run.save({ deleting });
 }
 
 /** Declares an empty or missing queue anew on every member and deletes it, which takes along the replicas of earlier queues of that name. */
@@ -63,10 +81,17 @@ async function declarePlaceholder({ api }: MigrationRun, vhost: string, name: st
   await declareQueue(api, vhost, name, { durable: true, auto_delete: false, arguments: marked });
 }
 
-export const placeholderError = (run: MigrationRun, names: readonly string[]): CheckFailed =>
+export const placeholderError = (
+  run: MigrationRun,
+  names: readonly string[],
+  senders: readonly string[],
+): CheckFailed =>
   new CheckFailed(`a missing member may keep an old replica, so these queues are unavailable: ${joinNames(names)}`, {
     hint: [
       'Their holding queues keep their messages, and those from their bindings. A placeholder refuses other messages, and declarations.',
+      ...(senders.length > 0
+        ? [`It drops dead letters too, so the backlog of these queues stays held: ${joinNames(senders)}`]
+        : []),
       `When the member is back: ${run.command('abort')}`,
       `If it is lost for good, first remove it: ${commandToType('forget_cluster_node', ['NODE'])}`,
     ].join('\n'),

@@ -29,7 +29,7 @@ const isProtected = ({ policy }: Queue): boolean => policy?.startsWith(prefix) =
  * Returns false if a queue can still drop messages.
  */
 export async function refuseOverflow(run: MigrationRun, vhost: string, names: readonly string[]): Promise<boolean> {
-  if (allowsLoss(run)) return removeTemporaryPolicies(run, vhost, prefix).then(() => false);
+  if (allowsLoss(run)) return removeOverflowPolicies(run, vhost).then(() => false);
   const { api, version } = run;
   const [present, all, operatorPolicies] = await Promise.all([
     run.queues(vhost),
@@ -122,6 +122,9 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
   }
 }
 
+export const removeOverflowPolicies = (run: MigrationRun, vhost: string): Promise<void> =>
+  removeTemporaryPolicies(run, vhost, prefix);
+
 interface Waiting {
   readonly hasCurrentCounts?: boolean;
   /** Seconds. Default: the time limit of the state. */
@@ -133,7 +136,7 @@ async function removeWithinLimits(run: MigrationRun, vhost: string, waiting: Wai
     (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum',
   );
   if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues, waiting);
-  await removeTemporaryPolicies(run, vhost, prefix);
+  await removeOverflowPolicies(run, vhost);
 }
 
 async function awaitWithinLimits(

@@ -12,10 +12,10 @@ import { endShovels } from './end-shovels.js';
 import { emptyVhost, reopenVhost } from './finish.js';
 import { convertInPlace } from './in-place.js';
 import { MigrationRun } from './migration-run.js';
+import { noteEarlierDeletions } from './old-replicas.js';
 import type { MigrationRunPlan } from './options.js';
 import { parseMigration, readMigration } from './plan/record.js';
-import { inForm, replacedQueues } from './plan/targets.js';
-import { wasQuorum } from './quorum-sources.js';
+import { inForm } from './plan/targets.js';
 import { undoAttempt } from './reopen.js';
 import { planRun } from './run-plan.js';
 import { migrationStatus, queuesOf } from './status.js';
@@ -123,13 +123,4 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
     if (access !== undefined) run.warn(`clients are kept out of ${access.vhost} until ${until}`);
     throw failure;
   }
-}
-
-/** A record without a version does not say whether its run has deleted a queue. */
-async function noteEarlierDeletions(run: MigrationRun): Promise<void> {
-  const { version, done, access } = run.record;
-  if (version !== undefined || !run.isReversible || !done.includes('move-out') || access === undefined) return;
-  const present = await run.queues(run.record.vhost, 'name');
-  const deleted = replacedQueues(run.record).filter((queue) => wasQuorum(queue) && !present.has(queue.name));
-  await run.save({ deleting: deleted.map(({ name }) => name) });
 }

@@ -9,6 +9,7 @@ import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { mapSideBySide } from '../../side-by-side.js';
 import { addBinding, byQueue, explicitBindings, lacking, saveBindings } from './bindings.js';
 import { readPolicies } from './counts.js';
+import { markRings } from './keep-keys.js';
 import type { MigrationRun } from './migration-run.js';
 import { isTemporary, temporaryName } from './plan/record.js';
 import { replacedQueues } from './plan/targets.js';
@@ -18,6 +19,7 @@ import type { PlannedQueue } from './plan/vhost-plan.js';
 export async function divert(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
   if (queues.length === 0) return;
   const { vhost } = run.record;
+  await markRings(run);
   const saved = byQueue(await saveBindings(run, queues));
   const bound = byQueue(await explicitBindings(run, vhost));
   await run.each('opening relays', queues, async ({ name }) => {

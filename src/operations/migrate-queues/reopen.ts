@@ -1,6 +1,7 @@
 // Returns the held messages and lets the clients in, for an abort and for a run that fails before its first deletion.
 
 import { CliError, Interrupted, Locked } from '../../errors.js';
+import { deadLetterRoute } from '../../queues/rules/policy.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { restoreAccess, setConnectionLimit } from './access.js';
 import {
@@ -12,13 +13,14 @@ import {
   withoutRoom,
 } from './counts.js';
 import { endShovels } from './end-shovels.js';
-import { countAll, forwardExpired, heldFor, holdingNames } from './holding.js';
+import { countAll, forwardExpired, heldFor, holdingNames, mayHold } from './holding.js';
 import { compareWith, inOldQueue, letIn, moveHeld, returnLeased } from './in-place.js';
 import { restoreRings } from './keep-keys.js';
 import { noLeaderError, repairLeaders } from './leaders.js';
 import { demandMembers } from './members.js';
 import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { finishDeletions, placeholderError } from './old-replicas.js';
+import { fallsIntoGap } from './plan/kept-queues.js';
 import { messagesText } from './plan/report.js';
 import { oldDeclaration, returnsLate } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
@@ -33,12 +35,13 @@ import { stopShovels } from './shovel-pool.js';
  * Returns sentences about the counts.
  */
 export async function reopen(run: MigrationRun): Promise<readonly string[]> {
-  const { vhost, access, counted, retried, emptied, queues, done } = run.record;
-  const mayHold = (counted !== undefined || retried) && !emptied;
-  let isWhole = !mayHold || run.isReversible;
+  const { vhost, access, counted, queues, done } = run.record;
+  const holds = mayHold(run.record);
+  run.isReopening = true;
+  let isWhole = !holds || run.isReversible;
   let counts: readonly string[] = [];
   try {
-    if (mayHold) {
+    if (holds) {
       await run.always('move-in', async () => {
         const leaderless = await restoreTopology(run);
         isWhole = true;
@@ -57,7 +60,7 @@ export async function reopen(run: MigrationRun): Promise<readonly string[]> {
     }
     await run.always('let-in', async () => {
       await letIn(run);
-      if (mayHold) await returnLeased(run);
+      if (holds) await returnLeased(run);
     });
   } catch (error) {
     if (isWhole) await letInAfter(error, run);
@@ -75,7 +78,7 @@ export async function undoAttempt(run: MigrationRun, pause: Paused): Promise<Pau
     (error: unknown) => {
       if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
       const clients = run.record.access === undefined ? `Clients may use ${vhost}, but` : 'Clients are still out, and';
-      return `${clients} messages may stay held until you resume or abort: ${error.message}`;
+      return `${clients} messages may stay held until you resume or abort, and were not counted again: ${error.message}`;
     },
   );
   const hint = [pause.hint ?? [], `No queue was deleted. ${outcome}`].flat().join('\n');
@@ -92,7 +95,7 @@ async function restoreTopology(run: MigrationRun): Promise<readonly string[]> {
   const relayed = new Set(await relayedQueues(run));
   const chosen = queues.filter((queue) => isUnused || relayed.has(queue) || cleared.includes(queue.name));
   if (chosen.length > 0) await restoreQueues(run, (queue) => oldDeclaration(queue, run.version), chosen);
-  if (relayed.size > 0 || (isUnused && done.at(-1) === 'move-out')) await restoreRings(run);
+  if (run.record.ringsChanged || (isUnused && !run.isReversible && done.at(-1) === 'move-out')) await restoreRings(run);
   return repaired.filter((name) => !cleared.includes(name));
 }
 
@@ -115,7 +118,13 @@ export async function letInAfter(error: unknown, run: MigrationRun): Promise<voi
 /** Serves the queues that work first. Throws if messages stay held. */
 async function returnAllHeld(run: MigrationRun, leaderless: readonly string[]): Promise<void> {
   const { deleting: placeholders = [], access } = run.record;
-  const unfit = new Set([...leaderless, ...placeholders]);
+  const gap = new Set(placeholders);
+  const senders = run.record.queues
+    .filter(
+      ({ oldArguments, before }) => gap.size > 0 && fallsIntoGap(deadLetterRoute(oldArguments, before.definition), gap),
+    )
+    .map(({ name }) => name);
+  const unfit = new Set([...leaderless, ...placeholders, ...senders]);
   const queues = run.record.queues.filter((queue) => !unfit.has(queue.name) && !returnsLate(queue));
   const found = await run.queues();
   const running = queues.filter(({ name }) => ![name, ...holdingNames(name)].some((one) => isSilent(found, one)));
@@ -127,8 +136,9 @@ async function returnAllHeld(run: MigrationRun, leaderless: readonly string[]): 
   // A queue that was down a moment ago has not got its bindings back.
   const relayed = await relayedQueues(run);
   if (relayed.length > 0) await restoreQueues(run, (queue) => oldDeclaration(queue, run.version), relayed);
+  if (run.record.ringsChanged) await restoreRings(run);
   const full = await returnHeld(run, queues);
-  if (placeholders.length > 0) throw placeholderError(run, placeholders);
+  if (placeholders.length > 0) throw placeholderError(run, placeholders, senders);
   if (full.length > 0) throw noRoomError(run, full);
   if (leaderless.length > 0) throw noLeaderError(leaderless);
 }

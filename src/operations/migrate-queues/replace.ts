@@ -16,6 +16,7 @@ import { restoreRings } from './keep-keys.js';
 import { awaitMembers, demandMembers, findOtherSide, MemberFault } from './members.js';
 import { isSilent, type MigrationRun, messagesIn } from './migration-run.js';
 import { finishDeletions } from './old-replicas.js';
+import { removeOverflowPolicies } from './overflow.js';
 import { temporaryName } from './plan/record.js';
 import { haveSameArguments, inForm, isKept, isPlaceholder, replacedQueues, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
@@ -42,6 +43,8 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
     }
   }
   await restoreRings(run);
+  // An earlier attempt may have left them. All queues are empty now.
+  await removeOverflowPolicies(run, vhost);
   await reassignPolicies(api, vhost, run.version);
   await run.wait(() => compareWithPlan(run));
   await awaitMembers(run, findOtherSide);
@@ -112,7 +115,10 @@ async function replaceQueue(
   await deleteQueue(api, vhost, queue.name, wasQuorum(queue) ? {} : { ifEmpty: true, ifUnused: true });
   // A member that has failed since the last check keeps its replica.
   if (wasQuorum(queue)) await demandMembers(run);
-  await declarePlanned(run, queue, queue.arguments, node);
+  await declarePlanned(run, queue, queue.arguments, node).catch((error: unknown) =>
+    // Its node may just have failed.
+    error instanceof DataError && node !== undefined ? declarePlanned(run, queue) : Promise.reject(error),
+  );
   await mapSideBySide(bindings, (binding) => addBinding(run, vhost, binding));
   if (bindings.length > 0) await deleteExchange(api, vhost, temporaryName(queue.name, 'relay'));
 }

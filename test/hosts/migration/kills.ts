@@ -40,7 +40,7 @@ function pointOf(write: string, writes: RegExp): string | undefined {
   const done = write.match(/"done\\":\[[^\]]*?([\w-]+)\\"\]/)?.[1];
   if (done !== undefined) return `end of ${done}`;
   if (/^DELETE .*rabbitctl_migration/.test(write)) return 'end of clean-up';
-  const isDistinct = runsTier('all') && writes.test(write) && !write.includes('/connections/');
+  const isDistinct = runsTier('all') && writes.test(write) && !/\/connections\/|-placeholder/.test(write);
   return isDistinct ? write.replace(/ \{.*/s, '').replaceAll(/[\da-f]{16}/g, '') : undefined;
 }
 

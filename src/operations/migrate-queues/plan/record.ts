@@ -44,6 +44,8 @@ export interface Migration {
   readonly bindings?: readonly Binding[];
   /** Of the consistent-hash exchanges whose bindings the run makes again. */
   readonly rings?: readonly Ring[];
+  /** Their bindings may be out of order or incomplete. */
+  readonly ringsChanged?: boolean;
   /** Messages in each source queue once the clients were out; in place, in the order of `queues`. */
   readonly counted?: readonly number[] | undefined;
   /** Messages held for each of `queues` since `move-out`. */
