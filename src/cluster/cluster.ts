@@ -67,6 +67,8 @@ export interface Cluster {
    * the configured nodes do not. Absent if the cluster must stay with one node.
    */
   failOverTo?(members: readonly string[], peer?: Node): Promise<void>;
+  /** Lets `api`, if it fails over, ask these members last. Each call replaces the list. */
+  avoid?(members: readonly string[]): void;
   /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
   awaitsInstall?: boolean;
   /** The locks by parameter, as the journal shows them. Present if a run has left the only node down. */

@@ -33,6 +33,7 @@ export class FailoverApi implements ManagementApi {
   readonly #options: FailoverOptions;
   #candidates: readonly FailoverCandidate[];
   #warned = new Set<string>();
+  #avoided: readonly string[] = [];
   #answers = 0;
   #answering: ManagementApi | undefined;
   #discovery: Promise<void> | undefined;
@@ -49,6 +50,11 @@ export class FailoverApi implements ManagementApi {
   /** The API that answered last, even with a refusal; undefined before any answer. */
   get answering(): ManagementApi | undefined {
     return this.#answering;
+  }
+
+  /** These nodes are asked last, even if one of them has answered. */
+  avoid(names: readonly string[]): void {
+    this.#avoided = names;
   }
 
   request(method: Method, path: Path, options?: RequestOptions): Promise<unknown> {
@@ -94,7 +100,8 @@ export class FailoverApi implements ManagementApi {
     send: (api: ManagementApi, limits: AttemptTimeouts) => Promise<T>,
   ): Promise<T> {
     const failed: FailedAttempt[] = [];
-    const candidates = this.#candidates;
+    const rank = ({ name }: FailoverCandidate) => Number(this.#avoided.includes(name));
+    const candidates = this.#candidates.toSorted((one, other) => rank(one) - rank(other));
     let remaining = options?.deadline ?? this.#options.deadline;
     for (const [index, candidate] of candidates.entries()) {
       const limits = attemptTimeouts(remaining, index === candidates.length - 1);

@@ -28,22 +28,26 @@ export async function readMemberStates(
   limits: Pick<RequestOptions, 'deadline' | 'signal'> = {},
 ): Promise<MemberStates | undefined> {
   const options = { deadline: 30_000, ...limits };
-  const [rows, alarms] = await Promise.all([
-    api
-      .request('GET', path`nodes`, { ...options, query: { columns: 'name,running,partitions' } })
-      .then((answer) => expectList<ClusterNode>(api, answer))
-      .catch(asUnknown),
-    checkAlarms({ ...api, url: api.url, request: (method, check) => api.request(method, check, options) }).catch(
-      asUnknown,
-    ),
-  ]);
-  if (rows === undefined || !rows.some(({ running }) => running)) return undefined;
-  return {
-    members: namesOf(rows),
-    missing: namesOf(rows.filter(({ running }) => !running)),
-    split: splitOff(rows),
-    alarmed: alarms && [...new Set(alarms.map(({ node }) => String(node)))].toSorted(),
+  const limited: ManagementApi = {
+    ...api,
+    url: api.url,
+    request: (method, check) => api.request(method, check, options),
   };
+  const [view, alarms] = await Promise.all([
+    readMemberView(api, options).catch(asUnknown),
+    checkAlarms(limited).catch(asUnknown),
+  ]);
+  return view && { ...view, alarmed: alarms && [...new Set(alarms.map(({ node }) => String(node)))].toSorted() };
+}
+
+export type MemberView = Omit<MemberStates, 'alarmed'>;
+
+/** Like `readMemberStates` without the alarms, in one request. Throws API errors. */
+export async function readMemberView(api: ManagementApi, options: RequestOptions): Promise<MemberView | undefined> {
+  const query = { columns: 'name,running,partitions' };
+  const rows = expectList<ClusterNode>(api, await api.request('GET', path`nodes`, { ...options, query }));
+  if (!rows.some(({ running }) => running)) return undefined;
+  return { members: namesOf(rows), missing: namesOf(rows.filter(({ running }) => !running)), split: splitOff(rows) };
 }
 
 const namesOf = (rows: readonly ClusterNode[]): readonly string[] => rows.map(({ name }) => name ?? '').toSorted();
@@ -58,10 +62,20 @@ function splitOff(rows: readonly ClusterNode[]): readonly string[] | undefined {
   return namesOf(rows.filter((_row, index) => counts[index] === most));
 }
 
-/** Returns a sentence for each missing member and one for a partition, each with the command that mends it. */
-export function describeMemberFaults({ missing, split = [] }: Pick<MemberStates, 'missing' | 'split'>): string[] {
+/**
+ * Returns a sentence for each missing member and one for a partition, each with the command that mends it.
+ * `mayStart` is false if a lock keeps `start-node` out.
+ */
+export function describeMemberFaults(
+  { missing, split = [] }: Pick<MemberStates, 'missing' | 'split'>,
+  mayStart = (_name: string) => true,
+): string[] {
   const apart = split.filter((name) => !missing.includes(name));
-  const lines = missing.map((name) => `${name} is down or cut off. ${startAdvice(name, 'If it is down, start it')}`);
+  const start = (name: string) =>
+    mayStart(name)
+      ? startAdvice(name, 'If it is down, start it')
+      : `If it is down, start it: ${commandToType('repair-node', [name])}`;
+  const lines = missing.map((name) => `${name} is down or cut off. ${start(name)}`);
   if (apart.length === 0) return lines;
   const remedy =
     apart.length === 1

@@ -87,6 +87,10 @@ class ConfiguredCluster implements Cluster {
     this.api = this.#clusterApi();
   }
 
+  avoid(members: readonly string[]): void {
+    this.#failover?.avoid(members);
+  }
+
   async target(): Promise<Node> {
     await this.#target.learnName();
     return this.#target;

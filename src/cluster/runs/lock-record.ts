@@ -4,7 +4,7 @@ import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import { DataError } from '../../errors.js';
 import { isWindows } from '../../platform.js';
-import { changesMembers, commandOf, mayBeStopped, type RunKind, replacesQueues } from './run-kind.js';
+import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.js';
 import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';
 
@@ -27,6 +27,8 @@ export interface LockRecord {
   readonly up?: readonly string[];
   readonly node?: string;
   readonly state?: StateName;
+  /** The lock of the paused run beside which this one works. The release puts it back. */
+  readonly beside?: LockRecord;
 }
 
 /** Heartbeat interval in ms. */
@@ -34,6 +36,8 @@ export const heartbeatIntervalMs = 10_000;
 
 export const lockParameter = 'rabbitctl_lock';
 export const planParameter = 'rabbitctl_plan';
+/** The plan of a run that works beside a paused one, whose plan stays in its place. */
+export const besidePlanParameter = 'rabbitctl_beside_plan';
 /** The progress of `move-messages`. It is deleted with the lock: a run without it would begin again. */
 export const moveParameter = 'rabbitctl_move';
 /** The moves that have paused and given the lock back. */
@@ -62,6 +66,7 @@ export const parentParameters = {
 export const runParameters: ReadonlySet<string> = new Set([
   lockParameter,
   planParameter,
+  besidePlanParameter,
   moveParameter,
   pausedMovesParameter,
   givenUpParameter,
@@ -124,12 +129,37 @@ interface RunPosition {
  * half-done.
  */
 export function mayStartDuringRun({ kind, node, state = '' }: RunPosition, name: string): boolean {
-  if (replacesQueues(kind) || kind === 'move-messages') return true;
+  if (stopsNoNode(kind)) return true;
   if (mayBeStopped(kind) || kind === 'restore') return false;
   return node === undefined ? !changesMembers(kind) && statesNeedingAllNodes.has(state) : node !== name;
 }
 
 const statesNeedingAllNodes: ReadonlySet<string> = new Set<StateName>(['flags', 'rebalance', 'verify']);
+
+/** True if the run has stopped this node on purpose. Only its `resume` or `abort` knows how to start it. */
+export const isStoppedByRun = ({ node, state = '' }: Omit<RunPosition, 'kind'>, name: string): boolean =>
+  node === name && statesOfStoppedNode.has(state);
+
+const statesOfStoppedNode: ReadonlySet<string> = new Set<StateName>([
+  'stop',
+  'prove-down',
+  'backup',
+  'hook-stopped',
+  'put-settings',
+  'install',
+  'reboot',
+  'start',
+  'await-boot',
+  'put-back',
+  'put-data',
+  'sync-cookie',
+  'reset',
+  'join',
+  'start-app',
+  'stop-app',
+  'leave',
+  'forget',
+]);
 
 /** True if the owner ran on this machine and its process has exited. */
 export function isDeadHere({ owner }: LockRecord): boolean {

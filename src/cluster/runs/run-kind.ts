@@ -76,6 +76,14 @@ export const changesMembers = (kind: RunKind): boolean =>
 /** Whether the cluster may be stopped before, during or after the run. */
 export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-cluster' || kind === 'start-cluster';
 
+/** Whether any member may be down because of the run. */
+export const stopsCluster = (kind: RunKind): boolean =>
+  mayBeStopped(kind) || kind === 'upgrade-all-at-once' || kind === 'restore';
+
+/** Whether the run works only on queues, and stops no node. */
+export const stopsNoNode = (kind: RunKind): boolean =>
+  replacesQueues(kind) || ['move-messages', 'declare-sharded-queue', 'delete-sharded-queue'].includes(kind);
+
 /** Whether the run installs another version, node by node or with one outage. */
 export const isUpgrade = (kind: RunKind): kind is 'upgrade' | 'upgrade-all-at-once' =>
   kind === 'upgrade' || kind === 'upgrade-all-at-once';

@@ -1,7 +1,7 @@
 import type { Result } from '../../format/result.js';
 import { parseNamedAction } from '../../runs/options/named-action.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.js';
 import { migrationWithoutLock } from '../migrate-queues/entry.js';
 import { planOf } from '../migrate-queues/run-plan.js';
 import type { ChangeFlags } from './options.js';
@@ -13,6 +13,7 @@ type Input = Omit<OperationInput, 'args'> & { readonly flags: ChangeFlags };
 export async function changeCommand(input: Input, words: readonly string[]): Promise<Result> {
   const { cluster, flags } = input;
   const { action, name, run } = parseNamedAction(words);
+  await reachForAction(changeQueueSpec, action ?? 'run', input);
   const isEnding = action === 'resume' || action === 'abort';
   const orphan = isEnding ? await migrationWithoutLock(cluster, flags.vhost, 'change-queue') : undefined;
   const adopted = orphan && planOf(cluster, await cluster.members(), runOptionsOf('change-queue', flags), orphan);

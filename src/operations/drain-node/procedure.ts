@@ -16,15 +16,18 @@ import { metadataFiles } from '../../checks/preflight/metadata-files.js';
 import { inContainers, reach } from '../../checks/preflight/reach.js';
 import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
 import type { Check } from '../../checks/preflight/verdict.js';
-import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
+import type { MemberSurvey, NodeProgress, Survey } from '../../checks/survey/survey.js';
 import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { asUnknown, CliError } from '../../errors.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import {
+  assertNotNeeded,
   checkPeersHealthy,
   type NodeContext,
+  NodeNeeded,
   nodeConditions,
+  nodeContext,
   type Step,
   type Turn,
   type TurnFailure,
@@ -35,7 +38,7 @@ import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { makePlan } from '../../runs/preflight/preflight.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { release } from '../../runs/steps/after-nodes.js';
-import { drain, verifyDrain } from '../../runs/steps/drain.js';
+import { drain, revive, verifyDrain } from '../../runs/steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
 import { moveLeaders } from '../../runs/steps/stream-leaders.js';
 
@@ -68,19 +71,22 @@ const drainTurn: Turn<DrainFacts> = {
   look: async ({ member, peers }: NodeContext) => ({ drained: await isDrained(member, peers) }),
   isBegun: ({ drained }) => drained,
   touchesIn: 'drain',
+  drainedIn: ['verify-drain'],
   stopped: describeDrainState,
 };
 
-/** Describes the node's state without reviving it: the operator wants it drained rather than in service. */
-async function describeDrainState({ context, mark }: TurnFailure<DrainFacts>): Promise<string> {
+/** Describes the node's state. The operator wants it drained, so it is revived only if the cluster needs it. */
+async function describeDrainState({ error, context, mark }: Omit<TurnFailure<DrainFacts>, 'facts'>): Promise<string> {
   const { state, member, peers } = context;
   if (state !== 'drain' && state !== 'verify-drain') return nodeConditions[state];
   try {
-    if (await isDrained(member, peers)) return nodeConditions['verify-drain'];
+    if (error instanceof NodeNeeded) await revive(context);
+    else if (await isDrained(member, peers)) return nodeConditions['verify-drain'];
     mark('to-do');
     return 'the node is in service and not drained';
-  } catch (error) {
-    if (!(error instanceof CliError)) throw error;
+  } catch (failure) {
+    if (!(failure instanceof CliError)) throw failure;
+    if (error instanceof NodeNeeded) context.warn(`${member.name} could not be revived: ${failure.message}`);
     return nodeConditions[state];
   }
 }
@@ -93,10 +99,15 @@ export const drainNode: Procedure = {
     const nothingToDo = planned.plan.nodes.every((node) => node.standing === 'done');
     return nothingToDo ? { ...planned, verdicts: [] } : planned;
   },
+  // The state `verify` may have revived a node whose turn was done.
+  inOrder: async ({ plan }, progress) => {
+    for (const { name } of plan.nodes) progress.set(name, 'to-do');
+    return plan.nodes;
+  },
   before: async () => {},
   takeTurn: turnRunner(drainTurn),
-  after: async (engine) => {
-    await runClusterState(engine, 'verify', (timeout) => awaitSeenAsDrained(engine, timeout));
+  after: async (engine, progress) => {
+    await runClusterState(engine, 'verify', (timeout) => awaitSeenAsDrained(engine, timeout, progress));
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   nodeStatus: async ({ node, member, drained }) => {
@@ -169,10 +180,11 @@ async function drainProgress({ member }: MemberSurvey, _: unknown, { members }: 
 }
 
 /** Waits until every other node reports the node as drained. */
-async function awaitSeenAsDrained(engine: Engine, timeout: number): Promise<void> {
+async function awaitSeenAsDrained(engine: Engine, timeout: number, progress: Map<string, NodeProgress>): Promise<void> {
   const { clock, signal, members, plan, stopwatch } = engine;
   const names = plan.nodes.map(({ name }) => name);
   const poll = async () => {
+    await reviveIfNeeded(engine, progress);
     for (const peer of members.filter(({ name }) => !names.includes(name))) {
       const drained = await drainedNodes(peer);
       const missed = names.find((name) => !drained.has(name));
@@ -182,4 +194,17 @@ async function awaitSeenAsDrained(engine: Engine, timeout: number): Promise<void
   };
   const report = (reason: string) => engine.emit({ event: 'waiting', state: 'verify', reason });
   await stopwatch.waiting(() => waitUntil(poll, { clock, signal, timeout, report }));
+}
+
+/** Throws Paused after it has revived the node. */
+async function reviveIfNeeded(engine: Engine, progress: Map<string, NodeProgress>): Promise<void> {
+  const [node] = engine.plan.nodes;
+  const member = engine.members.find(({ name }) => name === node?.name);
+  if (node === undefined || member === undefined) return;
+  const context = nodeContext(engine, member, node, 'verify-drain');
+  await assertNotNeeded(context).catch(async (error: unknown) => {
+    if (!(error instanceof NodeNeeded)) throw error;
+    const condition = await describeDrainState({ error, context, mark: (now) => progress.set(node.name, now) });
+    throw new Paused('verify', error.message, { hint: `Current state: ${condition}.` });
+  });
 }

@@ -5,7 +5,7 @@ import type { Result } from '../../format/result.js';
 import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import type { Action } from '../../runs/options/operation-flags.js';
-import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.js';
 import type { MigrationRunPlan } from './options.js';
 import { type Migration, readMigration, readMigrations } from './plan/record.js';
 import type { Selection } from './plan/vhost-plan.js';
@@ -28,6 +28,7 @@ export async function migrationCommand(
 ): Promise<Result> {
   const flags = { 'take-over': false, 'detailed-exit-codes': false, ...input.flags };
   const { cluster } = input;
+  await reachForAction(migrateQueuesSpec, subcommand === 'finish' ? 'run' : subcommand, input);
   const orphan =
     subcommand === 'resume' || subcommand === 'abort' ? await migrationWithoutLock(cluster, flags.vhost) : undefined;
   const vhost = orphan?.vhost ?? flags.vhost ?? '/';

@@ -8,11 +8,11 @@ import { type MembershipChange, predictFaultTolerance } from '../../checks/surve
 import { takeSurvey } from '../../checks/survey/take-survey.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { runClusterState } from '../../runs/engine/engine.js';
-import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
+import { turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { awaitForgotten, withoutNodes } from '../../runs/membership/agreement.js';
-import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
+import { leaveTurn } from '../../runs/membership/leave-turn.js';
 import { leaveEnd, leaveRollback, leaveStatus, leavingNodeContext } from '../../runs/membership/rollback.js';
 import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
 import { preflight } from '../../runs/preflight/preflight.js';
@@ -48,7 +48,7 @@ export const removeNode: Procedure = {
     return withBaseline(planned, baseline, (all) => withoutLostQueues(all, stillMembers));
   },
   before: saveInitialDefinitions,
-  takeTurn: turnRunner(leaveTurn()),
+  takeTurn: turnRunner(leaveTurn),
   after: async (engine) => {
     await runClusterState(engine, 'verify', async (timeout) => {
       for (const node of engine.plan.nodes) await awaitForgotten(leavingNodeContext(engine, node, 'forget'));
@@ -91,14 +91,4 @@ export function withoutLostQueues(baseline: Baseline, leavingNodes: readonly Lea
     ),
   );
   return { ...baseline, queues: baseline.queues.filter((queue) => !lost.has(queue)) };
-}
-
-function leaveTurn(): Turn<LeaveFacts> {
-  return {
-    steps: leaveSteps,
-    look: readLeaveFacts,
-    isBegun: ({ isMember: listed, drained }) => !listed || drained,
-    touchesIn: 'shrink',
-    stopped: async ({ context }) => nodeConditions[context.state],
-  };
 }

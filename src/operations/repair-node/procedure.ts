@@ -94,6 +94,8 @@ function repairTurn(engine: Engine): Turn<RepairFacts> {
     isBegun: ({ isSetAside }) => isSetAside,
     touchesIn: onlyStarts(engine) ? 'start' : keepsRunning ? 'shrink' : inPlace ? 'stop-app' : 'stop',
     stopped: async ({ context: { state } }) =>
-      (keepsRunning && state === 'shrink' ? nodeConditions : inPlace ? inPlaceConditions : conditions)[state],
+      keepsRunning && state === 'shrink'
+        ? 'the node is a member and in service; some replicas may have been removed from it'
+        : (inPlace ? inPlaceConditions : conditions)[state],
   };
 }

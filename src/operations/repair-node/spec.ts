@@ -1,11 +1,11 @@
 import { allowing } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides } from '../../runs/membership/join-steps.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { openNamedApart } from '../../runs/nodes/open-run-nodes.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { repairLock } from './lock.js';
 import type { RepairPlan } from './options.js';
 import { repairNode } from './procedure.js';
 import { inPlaceSteps, repairSteps } from './steps.js';
@@ -35,7 +35,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
     'unreached-node': 'with abort or --gone: skip a machine that cannot be checked',
     'data-loss': 'continue even if the data that is moved aside has queues of its own',
   },
-  lock: clusterLock,
+  lock: repairLock,
   nodes: openNamedApart,
   texts: repairTexts,
   procedure: repairNode,

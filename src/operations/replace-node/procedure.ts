@@ -37,7 +37,8 @@ import {
   type ReplicaFilter,
 } from '../../runs/membership/grow-steps.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
-import { type LeaveFacts, leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
+import type { LeaveFacts } from '../../runs/membership/leave-steps.js';
+import { leaveTurn } from '../../runs/membership/leave-turn.js';
 import {
   joinEnd,
   joiningNodeContext,
@@ -80,13 +81,7 @@ const newNodeTurn = (): Turn<JoinFacts> => ({
 });
 
 /** The old node leaves after a second check that the new node is running and has all its replicas. */
-const oldNodeTurn = (): Turn<LeaveFacts> => ({
-  steps: [recheckReplacement, ...leaveSteps],
-  look: readLeaveFacts,
-  isBegun: ({ isMember: listed, drained }) => !listed || drained,
-  touchesIn: 'shrink',
-  stopped: async ({ context }) => nodeConditions[context.state],
-});
+const oldNodeTurn = (): Turn<LeaveFacts> => ({ ...leaveTurn, steps: [recheckReplacement, ...leaveTurn.steps] });
 
 /** Checks again: a queue may have been declared meanwhile, or the new node may be gone. */
 const recheckReplacement: Step<LeaveFacts> = {

@@ -37,9 +37,9 @@ export const rollingRestart: Procedure<RestartPlan> = {
     await (hasWork(engine) ? turnRunner(turnWithWork(options)) : rolling.takeTurn)(engine, member, ...rest);
     if (options.put !== undefined) await runOnRecord(engine.run, member, 'cannot record its progress', [keepScript]);
   },
-  after: async (engine) => {
+  after: async (engine, progress) => {
     await noteFinishedPart(engine.cluster, engine.plan.options.partOf);
-    await rolling.after(engine);
+    await rolling.after(engine, progress);
   },
   releaseNode: async (engine, member, node) => {
     if (hasWork(engine)) await endRecord(engine, member);

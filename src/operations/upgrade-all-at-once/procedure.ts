@@ -59,10 +59,10 @@ export const allAtOnce: Procedure = {
     touchesIn: 'await-rejoin',
     stopped: async ({ context }) => nodeConditions[context.state],
   }),
-  after: async (engine) => {
+  after: async (engine, progress) => {
     // Before the feature flags, which cannot be undone.
     await watchApplications(engine);
-    await rollingUpgrade.after(engine);
+    await rollingUpgrade.after(engine, progress);
   },
   releaseNode: releaseUpgradedNode,
   nodeStatus: rollingStatus,

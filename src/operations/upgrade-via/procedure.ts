@@ -147,6 +147,7 @@ async function replacePolicies({ cluster, emit, plan }: Engine, step: PoliciesSt
 
 async function planAbort(engine: Engine): Promise<Abort> {
   const { held } = await readClusterLock(engine.cluster);
+  if (held?.beside?.partOf?.run === engine.run) throw lockedBy(held);
   const isOwn = held?.partOf?.run === engine.run;
   const part = held && isOwn ? await planPartAbort(engine, held, withVersion(engine.cluster)) : undefined;
   return {

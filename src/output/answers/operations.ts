@@ -48,6 +48,7 @@ const ended = {
   nodes: mapOf(text),
   ...each(number, 'seconds waited asleep'),
   moved: object({ messages: integer, exact: boolean }),
+  ...each(texts, 'missing_members split_members'),
   application_warnings: objects(verdict),
   afterwards,
 };

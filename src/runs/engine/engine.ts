@@ -11,6 +11,7 @@ import type { DisplayStyle, RendererKind, RunCommands, Screen } from '../progres
 import type { RunAddress } from '../progress/run-commands.js';
 import type { RunEventBody } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
+import type { MemberWatch } from './member-watch.js';
 import type { Stopwatch } from './open-engine.js';
 import type { OperationSpec } from './operation-spec.js';
 
@@ -25,6 +26,7 @@ export interface Engine<P extends Plan = Plan> extends RunNodes {
   readonly signal: AbortSignal;
   readonly stopwatch: Stopwatch;
   readonly lock: ClusterLock;
+  readonly memberWatch: MemberWatch;
   /** Findings after nodes joined or left, for the final summary. */
   closing?: MembershipSummary;
   /** The warnings about applications that are still true, for the last lines. */
@@ -103,6 +105,7 @@ export async function runClusterState(
   engine.signal.throwIfAborted();
   engine.emit({ event: 'state', state });
   try {
+    await engine.memberWatch.beforeStep(state);
     const lockProblem = isLocked ? await engine.lock.announce(undefined, state) : undefined;
     if (lockProblem !== undefined) {
       engine.emit({ event: 'warning', message: `the cluster lock could not be updated: ${lockProblem}` });

@@ -1,5 +1,5 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { checkPeers } from '../../checks/views.js';
+import { checkPeers, isDrained } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
@@ -28,6 +28,8 @@ export interface Turn<Facts> {
   readonly isBegun: (facts: Facts) => boolean;
   /** The first state that changes the node. */
   readonly touchesIn: NodeState;
+  /** The states in which the node may be drained. Their waits end when another member fails, so that `stopped` can revive it. */
+  readonly drainedIn?: readonly NodeState[];
   /** Before the first step. */
   readonly prepare?: (facts: Facts, contextIn: (state: NodeState) => NodeContext) => Promise<void>;
   /** Called when the turn stops in a state. Undoes any immediately reversible change and describes the resulting state. */
@@ -78,7 +80,36 @@ async function runStep<Facts>(turn: Turn<Facts>, step: Step<Facts>, facts: Facts
     if (turn.isBegun(facts)) engine.emit({ event: 'state-done', node: member.name, state, ...already });
     return;
   }
-  await performStep(step, context);
+  await performStep(step, turn.drainedIn?.includes(state) ? watchingPeers(context) : context);
+}
+
+function watchingPeers(context: NodeContext): NodeContext {
+  const guarded =
+    (ask: Poll): Poll =>
+    async (progressed) => {
+      await assertNotNeeded(context);
+      return ask(progressed);
+    };
+  return { ...context, wait: (ask, options) => context.wait(guarded(ask), options) };
+}
+
+/** The cluster lacks a member besides the drained one, whose replicas are stopped. */
+export class NodeNeeded extends Paused {}
+
+/** Throws NodeNeeded if the node is drained while another member is missing. */
+export async function assertNotNeeded({ engine, member, peers, state }: NodeContext): Promise<void> {
+  const missing = (await engine.memberWatch.look())?.missing ?? [];
+  if (missing.length === 0 || missing.includes(member.name)) return;
+  if (
+    !(await isDrained(
+      member,
+      peers.filter(({ name }) => !missing.includes(name)),
+    ))
+  )
+    return;
+  throw new NodeNeeded(state, `the cluster needs ${member.name}, because it lacks ${missing.join(', ')}`, {
+    node: member.name,
+  });
 }
 
 /** Journals, announces and performs a step, if it applies. */
@@ -87,6 +118,7 @@ export async function performStep(step: Omit<Step, 'isDone'>, context: NodeConte
   const seconds = startTimer(engine);
   if (step.applies !== undefined && !(await step.applies(context))) return;
   engine.emit({ event: 'state', node: member.name, state });
+  await engine.memberWatch.beforeStep(state, member.name);
   const lockProblem = await engine.lock.announce(member.name, state);
   if (lockProblem !== undefined) context.warn(`the cluster lock could not be updated: ${lockProblem}`);
   await step.perform(context);
@@ -157,7 +189,7 @@ export const nodeConditions: Readonly<Record<NodeState, string>> = {
   grow: 'the new node is a member, and has some of the replicas; a running old node still has all of its replicas',
   'await-sync':
     'the new node is a member, and its replicas are synchronising in the background; a running old node still has all of its replicas',
-  shrink: 'the node is a member and in service; some replicas may have been removed from it',
+  shrink: 'the node is a member, and may be drained; some replicas may have been removed from it',
   'stop-app': 'the node is a member, and drained or stopped; replicas were removed from it',
   leave: 'the node is stopped, and may have left the cluster and been reset',
   import: 'the cluster is in service; some of the definitions may have been imported',

@@ -11,6 +11,7 @@ import type { RunEvent, RunEventBody } from '../records/event.js';
 import { Journal } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import type { Engine, RunConsole } from './engine.js';
+import { MemberWatch } from './member-watch.js';
 import type { OperationSpec } from './operation-spec.js';
 
 /** An engine that writes the run's journal and shows it; `close` when the run has ended. The lock is not taken yet. */
@@ -34,10 +35,28 @@ export function openEngine(
     openedJournal ??= new Journal(console.stateDirectory, run, plan);
     return openedJournal;
   };
-  const commands = (overrides?: readonly string[]) =>
-    runCommands(commandOfRun(plan.options), console.address, overrides);
-  // The operator may have resumed a part with its own command.
-  const look = plan.options.partOf === undefined ? console.look : { ...console.look, commands: commands() };
+  const standIn = () => (cluster.nodes.length === 1 ? memberWatch.standIn(cluster.nodes[0]?.name ?? '') : undefined);
+  const commands = (overrides?: readonly string[]) => {
+    const { address } = console;
+    const node = address?.node && (standIn() ?? address.node);
+    return runCommands(commandOfRun(plan.options), { ...address, node }, overrides);
+  };
+  const look = {
+    ...console.look,
+    // The operator may have resumed a part with its own command, or named a node that has failed since.
+    get commands() {
+      return plan.options.partOf === undefined && standIn() === undefined ? console.look.commands : commands();
+    },
+  };
+  const memberWatch: MemberWatch = new MemberWatch({
+    cluster,
+    members,
+    outsiders,
+    plan,
+    signal,
+    emit: (body) => emit(body),
+  });
+  const isApart = (name: string) => memberWatch.isApart(name);
   const display = new Display(openRenderer(console.renderer, console.screen, clock, look));
   const emit = (body: RunEventBody) => {
     const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...hideInReport(body) };
@@ -77,11 +96,17 @@ export function openEngine(
     stopwatch,
     spec,
     commands,
-    lock: lockOfOnlyNode(spec.lock.open({ cluster, members, plan, record, clock }), cluster, plan, run),
+    memberWatch,
+    lock: lockOfOnlyNode(spec.lock.open({ cluster, members, plan, record, clock, isApart }), cluster, plan, run),
     confirm: (question) => withRendererSuspended(display.renderer, person, () => confirm(question)),
     readSecret: (prompt) => withRendererSuspended(display.renderer, true, () => console.readSecret(prompt)),
     file: (name) => join(journal().directory, name),
-    fromPeers: (subject, ask) => firstAnswer(members, subject, ask),
+    fromPeers: (subject, ask) =>
+      firstAnswer(
+        members.toSorted((one, other) => Number(isApart(one.name)) - Number(isApart(other.name))),
+        subject,
+        ask,
+      ),
     withConsole: (work) =>
       withRendererSuspended(display.renderer, false, () =>
         work({ ...console, look: { ...console.look, isPart: true } }),

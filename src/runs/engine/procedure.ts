@@ -37,7 +37,7 @@ export interface Procedure<P extends Plan = Plan> {
   /** The run notes the applications first, and compares them after each turn. */
   readonly watchesTurns?: true;
   /** Runs once after all nodes are done: verifies the result and releases the lock. */
-  readonly after: (engine: Engine<P>) => Promise<void>;
+  readonly after: (engine: Engine<P>, progress: Map<string, NodeProgress>) => Promise<void>;
   /** Runs after `after`, for a last hint that depends on more than the plan. The lock is gone, so it must not fail. */
   readonly closingHint?: (engine: Engine<P>) => Promise<string>;
   /** Removes what a finished or aborted run has left on a node's machine. Default: `clearJobs`. */

@@ -7,6 +7,7 @@ import {
   parentParameters,
 } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';
+import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { RecordedRun } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import { type LockSnapshot, readClusterLock, readStoredPlan, readWorkingParentLock } from './read-lock.js';
@@ -18,6 +19,8 @@ export interface LockKind {
   readonly read: (cluster: Cluster) => Promise<LockSnapshot>;
   /** Returns another lock that also keeps a new run out. */
   readonly readRival: (cluster: Cluster) => Promise<LockRecord | undefined>;
+  /** True if a run with these options may borrow the lock from this holder. */
+  readonly worksBeside?: ((held: LockRecord, options: RunOptions) => boolean) | undefined;
   /** Reads the plan of the holder, for a process without the journal. */
   readonly readPlan: (cluster: Cluster, held: LockRecord) => Promise<Plan>;
   /** Creates the lock of one run, without taking it. */
@@ -32,17 +35,22 @@ export interface LockedRun {
   readonly plan: Plan;
   readonly record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>;
   readonly clock: Clock;
+  readonly isApart?: (name: string) => boolean;
 }
 
 /** A lock in these global parameters, for the whole run. */
-export const lockIn = (parameters: LockParameters): LockKind => ({
+export const lockIn = (parameters: LockParameters, worksBeside?: LockKind['worksBeside']): LockKind => ({
+  worksBeside,
   read: (cluster) => readClusterLock(cluster, parameters),
   readRival: readWorkingParentLock,
   readPlan: (cluster, held) => readStoredPlan(cluster, held, parameters),
-  open: ({ cluster, members, plan, record, clock }) => {
+  open: ({ cluster, members, plan, record, clock, isApart }) => {
     // Without node turns no node goes down, and one address, such as a load balancer's, is enough.
     const asked = plan.nodes.length > 0 ? members : members.map(({ name }) => ({ name, node: cluster }));
-    return new RunLock(asked, record, clock, parameters);
+    return new RunLock(asked, record, clock, parameters, {
+      isApart,
+      worksBeside: (held) => worksBeside?.(held, plan.options) === true,
+    });
   },
 });
 
@@ -57,5 +65,11 @@ export const parentLock: LockKind = {
 };
 
 /** Returns the lock that keeps a new run out, if any. Throws API errors. */
-export const readBlockingLock = async (cluster: Cluster, lock: LockKind): Promise<LockRecord | undefined> =>
-  (await lock.read(cluster)).held ?? lock.readRival(cluster);
+export async function readBlockingLock(
+  cluster: Cluster,
+  lock: LockKind,
+  options?: RunOptions,
+): Promise<LockRecord | undefined> {
+  const { held } = await lock.read(cluster);
+  return held === undefined || (options && lock.worksBeside?.(held, options)) ? lock.readRival(cluster) : held;
+}

@@ -3,6 +3,7 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import {
+  besidePlanParameter,
   clusterParameters,
   isDeadHere,
   type LockRecord,
@@ -86,7 +87,9 @@ export async function readStoredPlan(
   held: LockRecord,
   parameters = clusterParameters,
 ): Promise<Plan> {
-  const plan = asRecord(await getGlobalParameter(cluster.api, parameters.plan)) as unknown as Partial<PlanParameter>;
+  const plan = asRecord(
+    await getGlobalParameter(cluster.api, held.beside ? besidePlanParameter : parameters.plan),
+  ) as unknown as Partial<PlanParameter>;
   const isOfRun = plan.run === undefined || plan.run === held.run;
   if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
   return {

@@ -3,6 +3,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import type { Clock } from '../../clock.js';
 import {
+  besidePlanParameter,
   clusterParameters,
   commandOfRun,
   describeLockHolder,
@@ -27,12 +28,20 @@ interface LockMember {
   readonly node: { readonly api: ManagementApi };
 }
 
+interface LockRules {
+  /** True for a member that is missing or split off. */
+  readonly isApart?: ((name: string) => boolean) | undefined;
+  /** True if the run may borrow the lock from this holder. */
+  readonly worksBeside?: (held: LockRecord) => boolean;
+}
+
 /** The cluster's side of the lock: a global parameter that every operator's tool sees. */
 export class RunLock {
   readonly #members: readonly LockMember[];
   readonly #names: readonly string[];
   readonly #clock: Clock;
   readonly #parameters: LockParameters;
+  readonly #rules: LockRules;
   #record: LockRecord;
   #stopBeating: () => void = () => {};
   /** Heartbeats and announcements must not overtake each other. */
@@ -43,7 +52,9 @@ export class RunLock {
     record: Omit<LockRecord, 'beat' | 'heartbeat' | 'paused'>,
     clock: Clock,
     parameters = clusterParameters,
+    rules: LockRules = {},
   ) {
+    this.#rules = rules;
     this.#members = members;
     this.#names = members.map(({ name }) => name);
     this.#clock = clock;
@@ -62,13 +73,15 @@ export class RunLock {
    */
   async take(plan: Plan, from?: string): Promise<void> {
     const held = await this.read();
-    if (held !== undefined && held.run !== this.#record.run && held.run !== from) throw lockedBy(held);
-    await this.#write({}, true);
+    const isOther = held !== undefined && held.run !== this.#record.run && held.run !== from;
+    if (isOther && !this.#rules.worksBeside?.(held)) throw lockedBy(held);
+    const beside = isOther ? held : held?.beside;
+    await this.#write(beside === undefined ? {} : { beside }, true);
     await this.#clock.sleep(500);
     await this.check();
     const { baseline: _, ...rest } = plan;
     const storedPlan: PlanParameter = { ...rest, run: this.#record.run };
-    await this.#ask((api) => putGlobalParameter(api, this.#parameters.plan, storedPlan));
+    await this.#ask((api) => putGlobalParameter(api, beside ? besidePlanParameter : this.#parameters.plan, storedPlan));
     this.#stopBeating = this.#clock.every(
       heartbeatIntervalMs,
       () => void this.#write({}).catch((error) => this.#missed(error)),
@@ -107,12 +120,18 @@ export class RunLock {
     await this.#write({ paused: true });
   }
 
-  /** Deletes the lock. Throws Locked if it is missing or has another owner. */
+  /** Deletes the lock, or returns a borrowed one. Throws Locked if it is missing or has another owner. */
   async release(): Promise<void> {
     this.#stopBeating();
     await this.#writing;
     await this.check();
+    const { beside } = this.#record;
     await this.#ask(async (api) => {
+      if (beside !== undefined) {
+        await putGlobalParameter(api, this.#parameters.lock, { ...beside, paused: true });
+        await deleteGlobalParameter(api, besidePlanParameter);
+        return;
+      }
       await deleteGlobalParameter(api, this.#parameters.lock);
       await deleteGlobalParameter(api, this.#parameters.plan);
       if (this.#parameters.progress !== undefined) await deleteGlobalParameter(api, this.#parameters.progress);
@@ -148,7 +167,7 @@ export class RunLock {
     if (held?.run === run && held.owner.pid === owner.pid && held.owner.host === owner.host) return;
     if (held !== undefined) throw lockedBy(held);
     throw new Locked('the lock of this run was removed from the cluster', {
-      hint: 'Check whether anyone else is working on this cluster. If not, and nodes are half-way, use resume --take-over',
+      hint: `The end of a partition can do that. Check whether anyone else is working on this cluster. If not: ${commandToType(commandOfRun(this.#record), ['resume'], { 'take-over': true })}`,
     });
   }
 
@@ -157,13 +176,11 @@ export class RunLock {
     if (error instanceof Locked) this.#stopBeating();
   }
 
-  /** Tries each member, the current node last because it may be down. The writes are idempotent. */
+  /** Tries each member, but the current node and those that are apart last. The writes are idempotent. */
   async #ask<T>(ask: (api: ManagementApi) => Promise<T>): Promise<T> {
     let lastError: unknown;
-    const busy = this.#record.node;
-    for (const { node } of this.#members.toSorted(
-      (one, other) => Number(one.name === busy) - Number(other.name === busy),
-    )) {
+    const rank = ({ name }: LockMember) => (this.#rules.isApart?.(name) ? 2 : Number(name === this.#record.node));
+    for (const { node } of this.#members.toSorted((one, other) => rank(one) - rank(other))) {
       try {
         return await ask(node.api);
       } catch (error) {

@@ -3,7 +3,7 @@ import { runningVersion } from '../../checks/node-queries.js';
 import { type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import { changeEach } from '../engine/change-each.js';
-import type { NodeContext } from '../engine/node-turn.js';
+import { assertNotNeeded, type NodeContext } from '../engine/node-turn.js';
 import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.js';
 import { cleanUpInterruptedChanges } from './interrupted-changes.js';
 
@@ -26,6 +26,8 @@ export async function changeReplicas(
 ): Promise<readonly ReplicaChangeFailure[]> {
   const changed = await changeOverHttp(context, change, copies);
   const items = copies.filter((queue) => !changed.has(queue));
+  // Without a majority, each further removal would wait for its time limit.
+  if (change === 'delete' && items.length > 0) await assertNotNeeded(context);
   const callOf = (queue: QueueCopies) => callFor(change, queue, context.member.name);
   const failures: ReplicaChangeFailure[] = [];
   for await (const outcomes of callInBatches(context, { items, callOf })) {
@@ -33,6 +35,7 @@ export async function changeReplicas(
       if (message === undefined) changed.add(queue);
       else failures.push({ queue, message });
     }
+    if (change === 'delete' && failures.length > 0) await assertNotNeeded(context);
     if (changed.size > 0) context.report(`${verbs[change]} replicas: ${changed.size} of ${copies.length}`);
   }
   const obstacles = await cleanUpInterruptedChanges(context, failures);

@@ -16,14 +16,14 @@ export interface OpenRun {
 /**
  * Lets `cluster.api` fail over to every member, because a run may stop the node that the user named. If that node is
  * already out of service, looks for another member. If there is none, changes nothing: the operation then reports the
- * failure of its own first request, or works on a stopped cluster.
+ * failure of its own first request, or works on a stopped cluster. Without `openRuns`, the named node must answer.
  */
-export async function reachThroughAnyMember(cluster: Cluster, openRuns: () => readonly OpenRun[]): Promise<void> {
+export async function reachThroughAnyMember(cluster: Cluster, openRuns?: () => readonly OpenRun[]): Promise<void> {
   if (cluster.failOverTo === undefined) return;
   try {
     await cluster.failOverTo(await memberNames(cluster.api));
   } catch (error) {
-    if (!isUnreachable(error)) return asUnknown(error);
+    if (!isUnreachable(error) || openRuns === undefined) return asUnknown(error);
     const peer = await findPeer(cluster, openRuns());
     if (peer !== undefined) await cluster.failOverTo(peer.members, peer.node);
   }

@@ -56,7 +56,14 @@ export function openRenderer(kind: RendererKind, screen: Screen, clock: Clock, l
   if (kind === 'live') return new LiveView(screen, clock, look);
   if (kind === 'lines') return new LogView(screen, clock, look);
   const progress =
-    screen.progress && new LogView({ ...screen, write: screen.progress }, clock, { ...look, colour: false });
+    screen.progress &&
+    new LogView({ ...screen, write: screen.progress }, clock, {
+      ...look,
+      colour: false,
+      get commands() {
+        return look.commands;
+      },
+    });
   return {
     event(event) {
       screen.write(`${JSON.stringify(event)}\n`);

@@ -76,6 +76,9 @@ export type RunEventBody =
       /** The part of `seconds` during which this machine or process was suspended. */
       readonly asleep?: number;
       readonly moved?: MovedMessages;
+      /** The members that are down or cut off at the end, and those that a partition has split off. Absent if unknown. */
+      readonly missingMembers?: readonly string[];
+      readonly splitMembers?: readonly string[] | undefined;
       /** What the run last found wrong with the applications, or could not check. */
       readonly applicationWarnings?: readonly StoredVerdict[];
     };

@@ -97,6 +97,7 @@ export const rollingTurn: Turn<NodeFacts> = {
   look: inspectNode,
   isBegun: ({ phase }) => phase !== 'untouched',
   touchesIn: 'drain',
+  drainedIn: ['gate', 'verify-drain'],
   prepare: async (facts, contextIn) => {
     // The node rebooted while it was being drained, or was drained again since.
     if (facts.phase === 'replaced' && facts.drained) await revive(contextIn('await-boot'));

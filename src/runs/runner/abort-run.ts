@@ -1,7 +1,7 @@
 import { commandToType, lines } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
-import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable } from '../../errors.js';
+import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable, UsageError } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, hintWithCommand, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
@@ -34,6 +34,7 @@ export async function abortRun(
     const { run, plan } = found;
     const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
     try {
+      await engine.memberWatch.look();
       const abort = await planAbort(engine, takeOver);
       if (!(await console.confirm([...abort.lines, 'Abort this run?'].join('\n')))) {
         console.print('Nothing was changed: the run is still open.\n');
@@ -46,8 +47,14 @@ export async function abortRun(
       // At a prompt, Ctrl-C raises no signal.
       if (engine.signal.aborted || error instanceof Interrupted)
         throw new Interrupted('interrupted: the run is still open', { cause: error });
-      if (!(error instanceof CliError) || error.accept === undefined) throw error;
-      const hint = hintWithCommand(engine, error, 'abort');
+      if (!(error instanceof CliError) || error instanceof UsageError) throw error;
+      const open = {
+        outcome: 'paused',
+        message: error.message,
+        hint: hintWithCommand(engine, error, 'abort'),
+      } as const;
+      const { hint } = await engine.memberWatch.closing(open);
+      if (error.accept === undefined) throw Object.assign(error, { hint: hint || undefined });
       throw new CheckFailed(error.message, { hint, exitCode: error.exitCode, cause: error });
     } finally {
       engine.close();
@@ -133,7 +140,8 @@ export async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver:
     await release(engine, (_, node, error) => skipOrAdvise(engine, node, error, takeOver));
     const { seconds, waited } = engine.stopwatch;
     const message = `the run was aborted; ${words.message}`;
-    engine.emit({ event: 'ended', outcome: 'aborted', ...words, message, nodes, seconds, waited });
+    const ended = await engine.memberWatch.closing({ outcome: 'aborted', ...words, message });
+    engine.emit({ event: 'ended', ...ended, nodes, seconds, waited });
     return exitCodeOf({ outcome: 'aborted' }, false);
   } catch (error) {
     await engine.lock.pause().catch(() => engine.lock.drop());

@@ -1,7 +1,8 @@
 import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { commandOf, type RunKind, titleOfKind } from '../../cluster/runs/run-kind.js';
+import { commandOf, type RunKind, stopsCluster, stopsNoNode, titleOfKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isFullName } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
 import type { StreamColours } from '../../format/colours.js';
 import { shorten } from '../../format/prose.js';
@@ -12,6 +13,7 @@ import type { RunConsole } from '../engine/engine.js';
 import type { NodeOperationSpec, OperationSpec } from '../engine/operation-spec.js';
 import { withStoppedNode } from '../lock/only-node.js';
 import { chooseEngine } from '../nodes/by-engine.js';
+import { followMajority } from '../nodes/majority-side.js';
 import { reachThroughAnyMember } from '../nodes/reach-cluster.js';
 import { parseNodeArguments } from '../options/node-arguments.js';
 import type { Action, OperationFlags } from '../options/operation-flags.js';
@@ -112,7 +114,7 @@ interface OpenWork {
 async function runAction(
   typedSpec: OperationSpec,
   action: Exclude<Action, 'history'>,
-  { flags, givenOptions, outputFormat, note }: OperationInput,
+  { flags, givenOptions, outputFormat, note, env }: OperationInput,
   typedConsole: RunConsole,
   options: () => RunOptions,
   { adopted, findSpec }: OpenWork,
@@ -120,7 +122,7 @@ async function runAction(
   const unused = action === 'resume' || action === 'abort' ? ignoredOnResume(typedSpec, givenOptions) : [];
   if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
   const { cluster, stateDirectory, clock } = typedConsole;
-  if (typedSpec.takesMembersOut) await reachThroughAnyMember(cluster, () => openRunsOf(stateDirectory, cluster));
+  await reachForAction(typedSpec, action, { cluster, env });
   const isNewRun = action === 'plan' || action === 'run';
   const console =
     isNewRun || !typedSpec.takesMembersOut
@@ -144,6 +146,28 @@ async function runAction(
       return showStatus(console, spec, outputFormat === 'json');
   }
 }
+
+/**
+ * Lets the requests of a run fail over even with -n, so that it can still undo its work when that node fails. An open run
+ * is read from the side of the majority. A command that asks the cluster before `operation` calls this first.
+ */
+export async function reachForAction(
+  spec: OperationSpec,
+  action: Action,
+  { cluster, env }: Pick<OperationInput, 'cluster' | 'env'>,
+): Promise<void> {
+  if (action === 'history' || reached.has(cluster)) return;
+  reached.add(cluster);
+  const isOpen = action !== 'plan' && action !== 'run';
+  // A bare URL may be a load balancer's, whose members have no address of their own.
+  const hasOneNode = cluster.nodes.length === 1 && cluster.nodes.every(({ name }) => isFullName(name));
+  const openRuns = () => openRunsOf(stateDirectory(env), cluster);
+  if (spec.takesMembersOut) await reachThroughAnyMember(cluster, openRuns);
+  else if (stopsNoNode(spec.kind) && hasOneNode) await reachThroughAnyMember(cluster, isOpen ? openRuns : undefined);
+  if (isOpen && !stopsCluster(spec.kind)) await followMajority(cluster);
+}
+
+const reached = new WeakSet<Cluster>();
 
 export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): RunConsole {
   const { cluster, flags, outputFormat, screen, interactive, colour, env } = input;

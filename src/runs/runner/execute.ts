@@ -51,7 +51,8 @@ export async function giveLockBack(engine: Engine, error: unknown, resumed: bool
 export async function execute(engine: Engine, resumed: boolean): Promise<RunResult> {
   const { plan, emit } = engine;
   const progress = new Map<string, NodeProgress>(plan.nodes.map(({ name, standing }) => [name, standing]));
-  const ended = await asLockHolder(engine, () => runProcedure(engine, progress, resumed));
+  const result = await asLockHolder(engine, () => runProcedure(engine, progress, resumed));
+  const ended = await engine.memberWatch.closing(result);
   const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;
   const nodes = Object.fromEntries(progress);
@@ -83,7 +84,7 @@ async function runProcedure(engine: Engine, progress: Map<string, NodeProgress>,
     await allNodes?.(engine, progress);
     const others = nodes.filter((node) => !outOfService.includes(node));
     await runTurns(engine, takeTurn, others, progress, watchesTurns);
-    await after(engine);
+    await after(engine, progress);
     const { closing } = engine;
     return {
       outcome: 'done',
@@ -148,6 +149,8 @@ async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
   const lost = error instanceof Locked;
   if (lost) engine.lock.drop();
   else {
+    // The side of the majority must learn of the pause.
+    await engine.memberWatch.look();
     await engine.lock.pause().catch((failure: unknown) => {
       if (!(failure instanceof CliError)) throw failure;
       if (failure instanceof Locked) return;

@@ -63,6 +63,7 @@ export async function continueRun(
   const { spec, run, plan } = found;
   const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
   try {
+    await engine.memberWatch.look();
     await engine.lock.take(plan);
     try {
       notePrograms(engine, found);

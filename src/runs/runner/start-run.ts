@@ -32,7 +32,7 @@ export async function startRun(console: RunConsole, spec: OperationSpec, options
   const machineLock = await lockMachine(console, spec);
   try {
     // Check the lock before the survey: a node that another run took out of service is not a fault to repair.
-    const held = await readBlockingLock(cluster, spec.lock);
+    const held = await readBlockingLock(cluster, spec.lock, options);
     if (held !== undefined) throw lockedBy(held);
     const { procedure } = spec;
     const planned = await planRun(console, spec, runNodes, options);
@@ -134,7 +134,7 @@ export async function showPlan(
 ): Promise<number> {
   const runNodes = await spec.nodes(console.cluster, options);
   const [held, { plan, verdicts: found }] = await Promise.all([
-    readBlockingLock(console.cluster, spec.lock),
+    readBlockingLock(console.cluster, spec.lock, options),
     planRun(console, spec, runNodes, options).then((planned) => trialOf(spec, trial)(console, runNodes, planned)),
   ]);
   const before =

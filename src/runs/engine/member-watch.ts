@@ -1,0 +1,126 @@
+import { commandToType } from '../../advice.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.js';
+import { isStoppedByRun, mayStartDuringRun } from '../../cluster/runs/lock-record.js';
+import { hasParts, stopsCluster } from '../../cluster/runs/run-kind.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
+import { asUnknown, NotPermitted } from '../../errors.js';
+import { findMajority, isOfMajority } from '../nodes/majority-side.js';
+import type { RunResult } from '../records/event.js';
+import type { Engine } from './engine.js';
+
+type WatchedRun = Pick<Engine, 'cluster' | 'members' | 'outsiders' | 'plan' | 'signal' | 'emit'>;
+
+/** A node answers late while it waits for a silent peer. A step does not wait for that; the last words do. In ms. */
+const deadlines = { step: 5000, end: 30_000 };
+
+/** Knows which members are missing or split off during a run, and keeps its requests on the side of the majority. */
+export class MemberWatch {
+  readonly #run: WatchedRun;
+  #view: MemberView | undefined;
+  /** The member that gave `#view`, if its name is known. */
+  #witness: string | undefined;
+  #reported: readonly string[] = [];
+  #position: { readonly node?: string | undefined; readonly state?: StateName } = {};
+  /** The user may not list the members. */
+  #isRefused = false;
+
+  constructor(run: WatchedRun) {
+    this.#run = run;
+  }
+
+  /** True if the member was missing or split off at the last answer. */
+  isApart(name: string): boolean {
+    return this.#view !== undefined && [...this.#view.missing, ...(this.#view.split ?? [])].includes(name);
+  }
+
+  /** Returns a member to name in a command in place of this one, if it has failed. */
+  standIn(name: string): string | undefined {
+    return this.isApart(name) ? this.#run.members.find((one) => !this.isApart(one.name))?.name : undefined;
+  }
+
+  /** Reports the members that have gone or returned since the last step. `node` has its turn, so the run may have stopped it. */
+  async beforeStep(state: StateName, node?: string): Promise<void> {
+    const { outsiders, emit } = this.#run;
+    this.#position = { node, state };
+    const view = await this.look();
+    if (view === undefined) return;
+    const isOwn = (name: string) => name === node || outsiders.some((one) => one.name === name);
+    const apart = view.members.filter((name) => this.isApart(name) && !isOwn(name));
+    for (const name of apart.filter((one) => !this.#reported.includes(one))) {
+      const fault = view.missing.includes(name) ? 'is down or cut off' : 'is split off by a partition';
+      emit({ event: 'warning', message: `the member ${name} ${fault}` });
+    }
+    for (const name of this.#reported.filter((one) => view.members.includes(one) && !this.isApart(one)))
+      emit({ event: 'note', message: `the member ${name} is back` });
+    this.#reported = apart;
+  }
+
+  /** Asks for the members. Returns undefined if they are unknown, or if this run may have stopped any of them. */
+  async look(): Promise<MemberView | undefined> {
+    return this.#ownsAllNodes ? undefined : this.#ask(deadlines.step);
+  }
+
+  /** Adds the missing members and their remedies to the last words. A pause advises nothing for a node that the run has stopped. */
+  async closing<Words extends RunResult>(words: Words): Promise<Words> {
+    const { kind } = this.#run.plan.options;
+    const isOpen = words.outcome === 'paused';
+    if (isOpen ? stopsCluster(kind) : kind === 'stop-cluster' && words.outcome === 'done') return words;
+    const view = await this.#ask(deadlines.end);
+    const adding = (lines: readonly string[]): Words =>
+      lines.length === 0 ? words : { ...words, hint: [words.hint || [], lines].flat().join('\n') };
+    if (view === undefined)
+      return adding(
+        this.#mayAsk ? [`The members could not be checked. To check them: ${commandToType('health')}`] : [],
+      );
+    const { missing, split } = view;
+    const mayStart = (name: string) => !isOpen || mayStartDuringRun({ kind, ...this.#position }, name);
+    const isOwn = (name: string) => isOpen && (isStoppedByRun(this.#position, name) || this.#isLeftToRun(name));
+    const faults = { missing: missing.filter((name) => !isOwn(name)), split };
+    // The pause of a whole repeats the hint of its part.
+    const lines = isOpen && this.#ownsAllNodes ? [] : describeMemberFaults(faults, mayStart);
+    return { ...adding(lines), missingMembers: missing, splitMembers: split };
+  }
+
+  /** A node that is repaired or removed may be down. Before the first step, so may any node that had its turn. */
+  #isLeftToRun(name: string): boolean {
+    const { options, nodes } = this.#run.plan;
+    if (['repair-node', 'remove-node', 'replace-node'].includes(options.kind)) return options.nodes?.[0] === name;
+    return this.#position.state === undefined && nodes.some((node) => node.name === name);
+  }
+
+  get #ownsAllNodes(): boolean {
+    const { kind } = this.#run.plan.options;
+    return stopsCluster(kind) || hasParts(kind);
+  }
+
+  get #mayAsk(): boolean {
+    const { members, outsiders, signal, cluster } = this.#run;
+    return members.length + outsiders.length > 1 && !this.#isRefused && !signal.aborted && !cluster.awaitsInstall;
+  }
+
+  async #ask(deadline: number): Promise<MemberView | undefined> {
+    if (!this.#mayAsk) return undefined;
+    const { cluster, members, plan, signal } = this.#run;
+    const read = (api: ManagementApi) =>
+      readMemberView(api, { deadline, signal }).catch((error: unknown) => {
+        this.#isRefused ||= error instanceof NotPermitted;
+        return signal.aborted ? undefined : asUnknown(error);
+      });
+    const peers = members.filter(({ name }) => name !== this.#position.node);
+    // A run without turns may have only one address, such as a load balancer's.
+    const first = plan.nodes.length === 0 ? undefined : (peers.find(({ name }) => name === this.#witness) ?? peers[0]);
+    let view = await read(first?.node.api ?? cluster.api);
+    if (view === undefined ? first !== undefined : !isOfMajority(view, first?.name)) {
+      const found = await findMajority(
+        members.filter((one) => one !== first).map(({ node }) => node),
+        read,
+      );
+      [view, this.#witness] = [found?.view ?? view, found?.name];
+    }
+    if (view === undefined) return undefined;
+    this.#view = view;
+    cluster.avoid?.(view.members.filter((name) => this.isApart(name)));
+    return view;
+  }
+}

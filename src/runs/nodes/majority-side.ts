@@ -1,0 +1,31 @@
+// A node that is cut off still answers, but the cluster keeps neither its view nor its writes.
+
+import type { ManagementApi } from '../../api/management-api.js';
+import type { Cluster, Node } from '../../cluster/cluster.js';
+import { type MemberView, readMemberView } from '../../cluster/member-states.js';
+import { asUnknown } from '../../errors.js';
+
+/** Moves `cluster.api` to the side of the majority, if the answering node is apart from it. */
+export async function followMajority(cluster: Cluster): Promise<void> {
+  if (cluster.avoid === undefined) return;
+  const read = (api: ManagementApi) => readMemberView(api, { deadline: 30_000 }).catch(asUnknown);
+  const own = await read(cluster.api);
+  if (own === undefined || isOfMajority(own)) return;
+  const view = (await findMajority(await cluster.named(own.members), read))?.view;
+  if (view !== undefined) cluster.avoid([...view.missing, ...(view.split ?? [])]);
+}
+
+/** True if the node that gave this view is with most members. Without its name, any partition makes that doubtful. */
+export const isOfMajority = ({ members, missing, split = [] }: MemberView, name?: string): boolean =>
+  missing.length * 2 < members.length && (name === undefined ? split.length === 0 : !split.includes(name));
+
+/** Asks all these nodes, and returns the first that is with the majority. A node that has lost its data lists only itself. */
+export async function findMajority(
+  nodes: readonly Node[],
+  read: (api: ManagementApi) => Promise<MemberView | undefined>,
+): Promise<{ readonly name: string; readonly view: MemberView } | undefined> {
+  const answers = await Promise.all(nodes.map(async ({ name, api }) => ({ name, view: await read(api) })));
+  for (const { name, view } of answers)
+    if (view !== undefined && view.members.length > 1 && isOfMajority(view, name)) return { name, view };
+  return undefined;
+}
