@@ -1,4 +1,3 @@
-import { parseJson } from '../api/json.js';
 import { path } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
@@ -11,7 +10,7 @@ import { staleNameIn } from '../checks/own-name.js';
 import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';
-import { lockRecordOf } from '../cluster/runs/lock-record.js';
+import { machineLockOf } from '../cluster/runs/lock-record.js';
 import { isFullName } from '../config/addresses.js';
 import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { nodeBroker } from '../machines/broker/broker-service.js';
@@ -159,7 +158,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
   const { members, ranWith, khepri } = stopped;
   const data = { clusterIds: all('cluster'), members, ranWith, ...(khepri !== undefined && { khepri }) };
   const [[cookie], [cookieSetting]] = [all('cookie'), all('cookie-setting')];
-  const [lock] = all('lock').map((text) => lockRecordOf(parseJson(text), [name]));
+  const [lock] = all('lock').map((text) => machineLockOf(text, name));
   const lastLogged = latestInLog(log, logEvents);
   const hasEndedInBoot = probe.result !== undefined && probe.boot !== undefined && probe.boot.seconds === undefined;
   const hasBootFailed = lastLogged === 'failed' || probe.bootLoop === true || hasEndedInBoot;

@@ -14,6 +14,7 @@ import {
   parentParameters,
   parsePausedMoves,
   pausedMovesParameter,
+  placeOfLock,
   planParameter,
   thisOwner,
 } from '../cluster/runs/lock-record.js';
@@ -55,7 +56,10 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
     );
     const held = lockRecordOf(stored.get(lockParameter), members);
     // Between its hops, an upgrade with --via has only its own lock.
-    const betweenHops = held === undefined ? lockRecordOf(stored.get(parentParameters.lock), members) : undefined;
+    const betweenHops =
+      held === undefined
+        ? lockRecordOf(stored.get(parentParameters.lock), members, placeOfLock(parentParameters.lock))
+        : undefined;
     const shown =
       held ?? betweenHops ?? lockRecordOf(parsePausedMoves(stored.get(pausedMovesParameter)).at(-1)?.lock, members);
     run = shown && runUnderWay(shown);

@@ -12,7 +12,7 @@ it('refuses a later version before it looks for fields', () => {
 });
 
 it.each([
-  ['{', 'it is not JSON'],
+  ['{', 'it is not valid JSON'],
   [null, 'it is not an object'],
   [{ version: '1' }, 'its version is not a positive integer'],
   [{}, 'it lacks owner.pid'],

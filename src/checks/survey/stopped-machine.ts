@@ -1,4 +1,5 @@
 import type { QueryableMember } from '../../cluster/runs/member.js';
+import { checkStored, NewerRecord } from '../../cluster/runs/stored-version.js';
 import { CheckFailed } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
@@ -104,12 +105,12 @@ export interface StopRecord {
 /** Shell lines that set `stop_record` to the record's file, which survives a reboot. */
 export const stopRecordPlace = script('checks/survey/scripts/stop-record-place.sh');
 
-/** Parses a record. Returns undefined if it is missing or invalid. */
+/** Parses a record. Returns undefined if it is missing or invalid. Throws NewerRecord. */
 export function parseStopRecord(text: string | undefined): StopRecord | undefined {
   try {
-    const record = JSON.parse(text ?? '') as Partial<StopRecord> | null;
-    return record?.version === 1 && Array.isArray(record.order) ? (record as StopRecord) : undefined;
-  } catch {
+    return checkStored<StopRecord>(text, { origin: 'the record of the last stop', fields: { order: 'array' } });
+  } catch (error) {
+    if (error instanceof NewerRecord) throw error;
     return undefined;
   }
 }

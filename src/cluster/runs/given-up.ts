@@ -1,7 +1,8 @@
+import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, listGlobalParameters, putGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
 import { givenUpParameter } from './lock-record.js';
+import { checkStored, storedVersion } from './stored-version.js';
 
 /** The nodes that `repair-node --gone` has given up, and that have not joined again. */
 export interface GivenUp {
@@ -11,16 +12,21 @@ export interface GivenUp {
   readonly areMembers: boolean;
 }
 
-/** Undefined if there is no record, or if it came with another cluster's definitions. Throws API errors. */
+/** Undefined if there is no record, or if it came with another cluster's definitions. Throws API errors and UnreadableRecord. */
 export async function readGivenUp(api: ManagementApi, members: readonly string[]): Promise<GivenUp | undefined> {
   const stored = (await listGlobalParameters(api)).find(({ name }) => name === givenUpParameter);
-  const { survivor, nodes, areMembers } = asRecord(stored?.value);
-  if (typeof survivor !== 'string' || !members.includes(survivor) || !Array.isArray(nodes)) return undefined;
+  if (stored === undefined) return undefined;
+  const { survivor, nodes, areMembers } = checkStored<GivenUp>(stored.value, {
+    origin: `global parameter ${givenUpParameter}`,
+    fields: { survivor: 'string', nodes: 'array' },
+    hint: `To forget which nodes were given up: ${commandToType('clear_global_parameter', [givenUpParameter])}`,
+  });
+  if (!members.includes(survivor)) return undefined;
   return { survivor, nodes: nodes.map(String), areMembers: areMembers === true };
 }
 
 /** Deletes the record if it names no node. Throws API errors. */
 export async function writeGivenUp(api: ManagementApi, record: GivenUp): Promise<void> {
   if (record.nodes.length === 0) await deleteGlobalParameter(api, givenUpParameter);
-  else await putGlobalParameter(api, givenUpParameter, record);
+  else await putGlobalParameter(api, givenUpParameter, { ...record, version: storedVersion });
 }

@@ -1,15 +1,16 @@
 import { hostname } from 'node:os';
 import { accountName } from '../../account.js';
-import { commandToType } from '../../advice.js';
+import { commandToType, say } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
-import { DataError } from '../../errors.js';
 import { isWindows } from '../../platform.js';
 import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.js';
 import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';
+import { checkStored, type StoredShape } from './stored-version.js';
 
 /** The value of the global parameter `rabbitctl_lock`: the run, its owner and its progress. Holds no secrets. */
 export interface LockRecord {
+  readonly version?: number;
   readonly run: string;
   readonly kind: RunKind;
   readonly target?: string;
@@ -88,25 +89,60 @@ export function thisOwner(): LockRecord['owner'] {
 /** WSL has the host name of its Windows, but sees none of its processes. */
 const thisHost = (): string => (isWindows ? `${hostname()} (Windows)` : hostname());
 
-/** Parses a lock parameter. Returns undefined unless it belongs to this cluster. */
-export function lockRecordOf(value: unknown, members: readonly string[]): LockRecord | undefined {
-  const record = asRecord(value) as Partial<LockRecord>;
-  if (typeof record.run !== 'string' || !Array.isArray(record.members)) return undefined;
-  return record.members.some((name) => members.includes(name)) ? (record as LockRecord) : undefined;
+/**
+ * Parses a stored lock. Returns undefined if there is none, or if it belongs to another cluster. Throws UnreadableRecord,
+ * so that a lock which cannot be read keeps runs out too.
+ */
+export function lockRecordOf(
+  value: unknown,
+  members: readonly string[],
+  place = placeOfLock(lockParameter),
+): LockRecord | undefined {
+  const { members: own } = asRecord(value);
+  if (value === undefined || (Array.isArray(own) && !own.some((name) => members.includes(name)))) return undefined;
+  return checkStored(value, { ...place, fields: lockFields });
 }
 
-/** Parses the parameter of the paused moves, which may be absent. Throws DataError if it is damaged. */
+export const placeOfLock = (parameter: string): Omit<StoredShape, 'fields'> => ({
+  origin: `global parameter ${parameter}`,
+  hint: say`It counts as a lock. If you are certain that no run is open: ${commandToType('clear_global_parameter', [parameter])}`,
+});
+
+/** Like `lockRecordOf` for the text of the lock on a node's machine. */
+export function machineLockOf(text: string, node: string): LockRecord | undefined {
+  const place = {
+    origin: `the lock on the machine of ${node}`,
+    hint: 'It counts as a lock. If you are certain that no run is open, delete its file in /var/lib/rabbitctl/locks.',
+  };
+  return lockRecordOf(checkStored(text, { ...place, fields: {} }), [node], place);
+}
+
+const lockFields = {
+  run: 'string',
+  kind: 'string',
+  members: 'array',
+  'owner.host': 'string',
+  'owner.pid': 'number',
+} as const;
+
+/** The fields of a stored plan that the runner reads. */
+export const planFields = {
+  members: 'array',
+  nodes: 'array',
+  'options.kind': 'string',
+  'options.overrides': 'array',
+} as const;
+
+/** Parses the parameter of the paused moves, which may be absent. Throws UnreadableRecord. */
 export function parsePausedMoves(value: unknown): readonly { readonly lock: LockRecord }[] {
-  const isWhole = ({ lock, plan }: Readonly<Record<string, unknown>>) => asRecord(lock).owner && asRecord(plan).options;
-  let cause: unknown;
-  try {
-    const moves: unknown = JSON.parse(String(asRecord(value).moves ?? '[]'));
-    if (Array.isArray(moves) && moves.map(asRecord).every(isWhole)) return moves;
-  } catch (error) {
-    cause = error;
-  }
+  if (value === undefined) return [];
+  const origin = `global parameter ${pausedMovesParameter}`;
   const hint = `To forget the paused moves, which loses no message: ${commandToType('clear_global_parameter', [pausedMovesParameter])}`;
-  throw new DataError(`global parameter ${pausedMovesParameter} is damaged`, { hint, cause });
+  const check = <T>(stored: unknown, fields: StoredShape['fields']) => checkStored<T>(stored, { origin, hint, fields });
+  const text = check<{ moves: string }>(value, { moves: 'string' }).moves;
+  return check<{ moves: unknown[] }>(`{"moves":${text}}`, { moves: 'array' })
+    .moves.map(asRecord)
+    .map((move) => ({ ...move, lock: check<LockRecord>(move.lock, lockFields), plan: check(move.plan, planFields) }));
 }
 
 /** `deploy on bastion (process 4711), since 12:03:41, last seen 12:05:02, at rabbit@mq2: drain`. */

@@ -16,7 +16,7 @@ export const overrides = {
   'failed-trial': 'continue even if the trial boot fails',
   'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
   'deprecated-features': 'continue even if features that the target denies are in use',
-  'no-way-back': 'continue even if node data cannot be kept for a rollback',
+  'no-way-back': 'continue even if node data or the installed packages cannot be kept for a rollback',
   'small-disk': 'continue even if the disk appears to be too small',
   'low-capacity': 'continue even if the other nodes may be too small for the load',
   'node-cleanup': 'continue even if peer discovery may remove a stopped node',

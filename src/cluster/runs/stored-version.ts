@@ -29,7 +29,7 @@ export function checkStored<T>(stored: unknown, { origin, fields, hint, newest =
   try {
     if (typeof stored === 'string') value = JSON.parse(stored);
   } catch (error) {
-    throw damaged('it is not JSON', error);
+    throw damaged('it is not valid JSON', error);
   }
   if (typeOf(value) !== 'object') throw damaged('it is not an object');
   const { version = 1 } = asRecord(value);

@@ -18,6 +18,7 @@ import {
 import { erlangRuntime, withErlangText } from './erlang-packages.js';
 import {
   findVersion,
+  gonePackages,
   type InstalledPackages,
   type Package,
   type PackageChange,
@@ -74,7 +75,7 @@ export function aptPackages(host: Host): PackageManager {
     stage: async (version, deadline = 1_800_000, erlang = []) => {
       const argv = ['sh', '-c', stageScript, 'rabbitctl', ...specsOf(version, erlang)];
       const output = await runAsRoot(host, argv, { deadline });
-      if (output.code === 0) return;
+      if (output.code === 0) return gonePackages(output.stdout, provideAdvice);
       if (!isFetchFailure(output)) throw aptError(host, `cannot download ${withErlangText(version, erlang)}`, output);
       throw new Unavailable(`${host.name} cannot download ${withErlangText(version, erlang)} from its repository`, {
         hint: aptErrorText(output),
@@ -112,6 +113,9 @@ async function readPolicy(host: Host, subject: string, names: readonly string[])
   if (output.code !== 0) throw aptError(host, `cannot list the versions of ${subject}`, output);
   return parsePolicy(output.stdout);
 }
+
+const provideAdvice =
+  "Add a repository that has these versions, or put their files into apt's archives: /var/cache/apt/archives/NAME_VERSION_ARCH.deb, with %3a for a colon. dpkg-repack makes such a file from an installed package.";
 
 const serverPackage = 'rabbitmq-server';
 const erlangPattern = '^(esl-)?erlang';

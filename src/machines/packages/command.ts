@@ -44,7 +44,7 @@ export function commandPackages({ runner, node, templates }: TemplateTarget): Pa
       const current = await version();
       return current === wanted ? [] : [{ name: 'rabbitmq', from: current, to: wanted }];
     },
-    stage: async (wanted, deadline = 1_800_000) => {
+    stage: async (wanted, deadline = 1_800_000): Promise<undefined> => {
       if (templates.stage !== undefined) await run('stage', fillTemplate(templates.stage, node, wanted), deadline);
     },
     installArgv: install,

@@ -35,7 +35,7 @@ export function composePackages(container: Container): PackageManager {
       const { version: from } = await installed();
       return from === to ? [] : [{ name: 'rabbitmq', from, to }];
     },
-    stage: async (version, deadline = 1_800_000) => {
+    stage: async (version, deadline = 1_800_000): Promise<undefined> => {
       latest = await inspectContainer(container);
       const image = (await project().config(version)).services[project().service]?.image ?? '';
       if (await hasImage(container, image, version)) return;

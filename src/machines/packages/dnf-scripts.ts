@@ -34,7 +34,7 @@ rpm -qa --queryformat 'was %{NAME} %{VERSION}-%{RELEASE}\\n'
 exit $code
 `;
 
-/** Takes PACKAGE-VERSION words. Also fetches the installed versions for a rollback, if a repository still has them. */
+/** Takes PACKAGE-VERSION words. Also fetches the installed versions for a rollback, and prints `gone PACKAGE` if that fails. */
 export const stageScript = `${ignoreLocks}
 download() { verb=$1; shift; dnf --assumeyes $unlocked --setopt=keepcache=1 $verb --downloadonly "$@"; }
 if rpm -q "$@" >/dev/null 2>&1; then
@@ -43,7 +43,7 @@ if rpm -q "$@" >/dev/null 2>&1; then
 fi
 download install "$@" || exit
 for present in $(rpm -qa --queryformat '%{NAME}-%{VERSION}-%{RELEASE} ' rabbitmq-server 'erlang*' 'esl-erlang*'); do
-  download reinstall "$present" >/dev/null 2>&1
+  download reinstall "$present" >/dev/null 2>&1 || echo "gone \${present%-*-*}"
 done
 exit 0
 `;

@@ -17,6 +17,7 @@ import {
 import { erlangRuntime, withErlangText } from './erlang-packages.js';
 import {
   findVersion,
+  gonePackages,
   type InstalledPackages,
   type Package,
   type PackageChange,
@@ -79,6 +80,10 @@ export function dnfPackages(host: Host): PackageManager {
     stage: async (version, deadline = 1_800_000, erlang = []) => {
       const output = await asRoot(stageScript, specsOf(version, erlang), deadline);
       if (output.code !== 0) throw downloadError(host, withErlangText(version, erlang), output);
+      return gonePackages(
+        output.stdout,
+        'Add a repository that has these versions. createrepo_c makes one from a directory of RPM files.',
+      );
     },
     installArgv: (version, erlang = []) => [
       'sh',

@@ -60,8 +60,11 @@ export interface PackageManager {
   changes(version: string, erlang?: readonly Package[]): Promise<readonly PackageChange[]>;
   /** Returns the older versions to which a pin would return these packages in the next system-wide upgrade. */
   pinnedDowngrades(packages: readonly Package[]): Promise<readonly Package[]>;
-  /** Downloads the required packages without changing installed files. `deadline` is in ms; default: 30 minutes. */
-  stage(version: string, deadline?: number, erlang?: readonly Package[]): Promise<void>;
+  /**
+   * Downloads the required packages without changing installed files, and the installed ones for a rollback. Returns
+   * those that it cannot get again, if any. `deadline` is in ms; default: 30 minutes.
+   */
+  stage(version: string, deadline?: number, erlang?: readonly Package[]): Promise<GonePackages | undefined>;
   /**
    * Returns the command that installs exactly `version`. Run it as root while the broker is stopped. It downloads
    * nothing, keeps the broker down and preserves holds. Running it again completes an interrupted installation.
@@ -72,6 +75,19 @@ export interface PackageManager {
   /** Returns the commands for a manual rollback of a run that installed `erlang`. They do not start the broker. */
   wayBack(packages: readonly Package[], erlang?: readonly Package[]): readonly (readonly string[])[];
   hold(held: boolean): Promise<void>;
+}
+
+/** Installed packages that a rollback could not install again. */
+export interface GonePackages {
+  readonly names: readonly string[];
+  /** How to provide them. */
+  readonly advice: string;
+}
+
+/** Reads the lines `gone PACKAGE` of a stage script. */
+export function gonePackages(stdout: string, advice: string): GonePackages | undefined {
+  const names = stdout.match(/(?<=^gone )\S+$/gm);
+  return names === null ? undefined : { names, advice };
 }
 
 /** A package manager of an operating system, as `packageSystems` lists it. Its functions throw like a `PackageManager`. */

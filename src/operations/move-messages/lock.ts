@@ -17,6 +17,7 @@ import {
   lockRecordOf,
   moveParameter,
   parentParameters,
+  placeOfLock,
   thisOwner,
 } from '../../cluster/runs/lock-record.js';
 import { CheckFailed, Locked } from '../../errors.js';
@@ -166,7 +167,7 @@ export async function readLock(cluster: Cluster, parameter = lockParameter): Pro
     getGlobalParameter(cluster.api, parameter),
     readMemberNames(cluster),
   ]).catch((error) => rethrowWithStartHint(cluster, error));
-  return { names, held: lockRecordOf(value, names) };
+  return { names, held: lockRecordOf(value, names, placeOfLock(parameter)) };
 }
 
 /** Without the tag monitoring, only the state of a virtual host names the running members. */

@@ -3,7 +3,8 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { moveParameter } from '../../cluster/runs/lock-record.js';
-import { CheckFailed, type CliError, DataError, Defect, TimedOut, Unavailable } from '../../errors.js';
+import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
+import { CheckFailed, type CliError, Defect, TimedOut, Unavailable } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -92,7 +93,11 @@ export class MoveRun {
     const progress = { ...this.progress, ...changes };
     await this.engine.lock.check();
     // As text, because brokers turn `{}` in a parameter into `[]`.
-    await putGlobalParameter(this.api, moveParameter, { run: this.engine.run, progress: JSON.stringify(progress) });
+    await putGlobalParameter(this.api, moveParameter, {
+      version: storedVersion,
+      run: this.engine.run,
+      progress: JSON.stringify(progress),
+    });
     this.progress = progress;
   }
 
@@ -183,10 +188,8 @@ export async function readProgress(api: ManagementApi, run: string): Promise<Mov
   const current = asRecord(await getGlobalParameter(api, moveParameter));
   const stored = current.run === run ? current : asRecord((await readPausedMove(api, run))?.progress);
   if (stored.run !== run) return undefined;
-  try {
-    return JSON.parse(String(stored.progress)) as MoveProgress;
-  } catch (cause) {
-    const hint = `Delete it, then abort the run: ${commandToType('clear_global_parameter', [moveParameter])}`;
-    throw new DataError(`global parameter ${moveParameter} is damaged: it is not valid JSON`, { hint, cause });
-  }
+  const hint = `Delete it, then abort the run: ${commandToType('clear_global_parameter', [moveParameter])}`;
+  const place = { origin: `global parameter ${moveParameter}`, hint };
+  const { progress } = checkStored<{ progress: string }>(stored, { ...place, fields: { progress: 'string' } });
+  return checkStored<MoveProgress>(progress, { ...place, fields: {} });
 }

@@ -5,14 +5,17 @@ import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { parentParameters } from '../../cluster/runs/lock-record.js';
 import type { PartOf } from '../../cluster/runs/run-options.js';
+import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
 
 /** The note is deleted with the lock of the whole run. Throws API errors. */
 export async function noteFinishedPart({ api }: Cluster, partOf: PartOf | undefined): Promise<void> {
-  if (partOf !== undefined) await putGlobalParameter(api, parentParameters.progress, partOf);
+  if (partOf !== undefined)
+    await putGlobalParameter(api, parentParameters.progress, { ...partOf, version: storedVersion });
 }
 
-/** Throws API errors. */
+/** Throws API errors and UnreadableRecord. */
 export async function isPartFinished({ api }: Cluster, { run, step }: PartOf): Promise<boolean> {
   const noted = asRecord(await getGlobalParameter(api, parentParameters.progress));
-  return noted.run === run && Number(noted.step) >= step;
+  const origin = `global parameter ${parentParameters.progress}`;
+  return noted.run === run && checkStored<PartOf>(noted, { origin, fields: { step: 'number' } }).step >= step;
 }

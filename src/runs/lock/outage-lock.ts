@@ -1,9 +1,8 @@
-import { parseJson } from '../../api/json.js';
-import { asRecord } from '../../api/shapes.js';
 import type { Clock } from '../../clock.js';
-import { heartbeatIntervalMs, type LockRecord, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import { heartbeatIntervalMs, type LockRecord, machineLockOf, planFields } from '../../cluster/runs/lock-record.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
+import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
@@ -40,7 +39,7 @@ export class OutageLock implements ClusterLock {
     this.#inCluster = inCluster;
     this.#members = members;
     this.#clock = clock;
-    this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
+    this.#record = { ...record, version: storedVersion, beat: 0, heartbeat: '', paused: false };
   }
 
   /** True from just before the first stop until the nodes are up again. */
@@ -58,7 +57,7 @@ export class OutageLock implements ClusterLock {
 
   /** Throws if no machine stores the lock. */
   async moveToMachines(plan: Plan): Promise<void> {
-    this.#planText = JSON.stringify({ run: this.#record.run, plan });
+    this.#planText = JSON.stringify({ version: storedVersion, run: this.#record.run, plan });
     await this.#write('take');
     this.#inCluster.drop();
     this.#isOnMachines = true;
@@ -166,10 +165,14 @@ export async function readOutageLock(members: readonly QueryableMember[]): Promi
 
 /** Returns the plan that a run keeps with its lock. It names programs to run, so only root may write it. */
 export async function readOutagePlan(members: readonly QueryableMember[], run: string): Promise<Plan | undefined> {
-  const stored = (await readEach(members, 'plan'))
-    .filter((text) => text !== '')
-    .map((text) => asRecord(JSON.parse(text)));
-  return stored.find((one) => one.run === run)?.plan as Plan | undefined;
+  for (const [index, text] of (await readEach(members, 'plan')).entries()) {
+    if (text === '') continue;
+    const origin = `the plan on the machine of ${members[index]?.name}`;
+    const place = { origin, hint: 'Use the machine that began the run, which has its own copy.' };
+    const stored = checkStored<{ run: string; plan: unknown }>(text, { ...place, fields: { run: 'string' } });
+    if (stored.run === run) return checkStored<Plan>(stored.plan, { ...place, fields: planFields });
+  }
+  return undefined;
 }
 
 /** An unreachable machine yields an empty text. */
@@ -199,7 +202,7 @@ async function changeFile(
 
 function parseFile({ name }: QueryableMember, text: string): LockRecord | undefined {
   const [, json = ''] = text.split('\n').filter((line) => !line.startsWith('ended '));
-  return json === '' ? undefined : lockRecordOf(parseJson(json), [name]);
+  return json === '' ? undefined : machineLockOf(json, name);
 }
 
 const runScript = ({ name, node }: QueryableMember, words: readonly string[], input = '') =>

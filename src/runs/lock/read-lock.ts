@@ -10,12 +10,14 @@ import {
   lockParameter,
   lockRecordOf,
   parentParameters,
+  placeOfLock,
+  planFields,
 } from '../../cluster/runs/lock-record.js';
+import { checkStored } from '../../cluster/runs/stored-version.js';
 import { type CliError, Unavailable } from '../../errors.js';
 import { discoverMembers } from '../nodes/open-run-nodes.js';
 import { ifUnreachable, mayBeUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';
-import type { PlanParameter } from './run-lock.js';
 
 /** The cluster's members and its lock, if held. */
 export interface LockSnapshot {
@@ -33,14 +35,14 @@ export async function readClusterLock(cluster: Cluster, parameters = clusterPara
     const held = await getGlobalParameter(cluster.api, parameters.lock).catch(
       ifUnreachable(cluster.journaledLocks.get(parameters.lock)),
     );
-    return { names, held: lockRecordOf(held, names) };
+    return { names, held: lockRecordOf(held, names, placeOfLock(parameters.lock)) };
   }
   const [value, members] = await Promise.all([
     getGlobalParameter(cluster.api, parameters.lock),
     cluster.members(),
   ]).catch((error) => rethrowWithStartHint(cluster, error));
   const names = members.map(({ name }) => name);
-  return { names, held: lockRecordOf(value, names) };
+  return { names, held: lockRecordOf(value, names, placeOfLock(parameters.lock)) };
 }
 
 /** Like `readClusterLock` for a cluster that may be stopped: reports no lock if no node answers. */
@@ -80,18 +82,20 @@ export function rethrowWithStartHint({ nodes }: Cluster, error: unknown): never 
 
 /**
  * Reads the plan from the cluster, for a process without the journal. If the owner died right after taking the lock, it
- * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing.
+ * wrote no plan and changed nothing: the result then has no nodes, and only the lock needs removing. Throws
+ * UnreadableRecord.
  */
 export async function readStoredPlan(
   cluster: Cluster,
   held: LockRecord,
   parameters = clusterParameters,
 ): Promise<Plan> {
-  const plan = asRecord(
-    await getGlobalParameter(cluster.api, held.beside ? besidePlanParameter : parameters.plan),
-  ) as unknown as Partial<PlanParameter>;
-  const isOfRun = plan.run === undefined || plan.run === held.run;
-  if (isOfRun && Array.isArray(plan.nodes) && plan.options !== undefined) return plan as Plan;
+  const parameter = held.beside ? besidePlanParameter : parameters.plan;
+  const stored = await getGlobalParameter(cluster.api, parameter);
+  if (stored !== undefined && (asRecord(stored).run ?? held.run) === held.run) {
+    const hint = 'Resume or abort the run on the machine that began it, which has its own copy.';
+    return checkStored<Plan>(stored, { origin: `global parameter ${parameter}`, fields: planFields, hint });
+  }
   return {
     cluster: cluster.name,
     nodes: [],

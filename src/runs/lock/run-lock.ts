@@ -11,8 +11,10 @@ import {
   type LockParameters,
   type LockRecord,
   lockRecordOf,
+  placeOfLock,
 } from '../../cluster/runs/lock-record.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
+import { storedVersion, UnreadableRecord } from '../../cluster/runs/stored-version.js';
 import { CliError, Locked } from '../../errors.js';
 import type { Plan } from '../records/plan.js';
 
@@ -59,12 +61,23 @@ export class RunLock {
     this.#names = members.map(({ name }) => name);
     this.#clock = clock;
     this.#parameters = parameters;
-    this.#record = { ...record, beat: 0, heartbeat: '', paused: false };
+    this.#record = { ...record, version: storedVersion, beat: 0, heartbeat: '', paused: false };
   }
 
   /** Returns the lock record, or undefined if there is none for this cluster. Throws if no member answers. */
   read(): Promise<LockRecord | undefined> {
-    return this.#ask(async (api) => lockRecordOf(await getGlobalParameter(api, this.#parameters.lock), this.#names));
+    return this.#ask((api) => this.#readFrom(api));
+  }
+
+  async #readFrom(api: ManagementApi): Promise<LockRecord | undefined> {
+    const { lock } = this.#parameters;
+    try {
+      return lockRecordOf(await getGlobalParameter(api, lock), this.#names, placeOfLock(lock));
+    } catch (cause) {
+      if (!(cause instanceof UnreadableRecord)) throw cause;
+      // A newer rabbitctl may have taken the run over.
+      throw new Locked(cause.message, { hint: cause.hint ?? '', details: { owner: null }, cause });
+    }
   }
 
   /**
@@ -80,7 +93,7 @@ export class RunLock {
     await this.#clock.sleep(500);
     await this.check();
     const { baseline: _, ...rest } = plan;
-    const storedPlan: PlanParameter = { ...rest, run: this.#record.run };
+    const storedPlan: PlanParameter = { ...rest, version: storedVersion, run: this.#record.run };
     await this.#ask((api) => putGlobalParameter(api, beside ? besidePlanParameter : this.#parameters.plan, storedPlan));
     this.#stopBeating = this.#clock.every(
       heartbeatIntervalMs,
@@ -162,7 +175,7 @@ export class RunLock {
   }
 
   async #demandOurs(api: ManagementApi): Promise<void> {
-    const held = lockRecordOf(await getGlobalParameter(api, this.#parameters.lock), this.#names);
+    const held = await this.#readFrom(api);
     const { run, owner } = this.#record;
     if (held?.run === run && held.owner.pid === owner.pid && held.owner.host === owner.host) return;
     if (held !== undefined) throw lockedBy(held);
@@ -206,7 +219,7 @@ export function lockedBy(held: LockRecord): Locked {
 }
 
 /** The plan stored next to the lock. `run` is missing if an older rabbitctl wrote it. */
-export type PlanParameter = Omit<Plan, 'baseline'> & { readonly run?: string };
+export type PlanParameter = Omit<Plan, 'baseline'> & { readonly version?: number; readonly run?: string };
 
 /** The process that wrote the lock died before it wrote the plan. */
 export const isPlanMissing = ({ nodes, toDo }: Plan): boolean => nodes.length === 0 && toDo === undefined;

@@ -1,3 +1,4 @@
+import { UnreadableRecord } from '../../cluster/runs/stored-version.js';
 import {
   CheckFailed,
   CliError,
@@ -19,6 +20,7 @@ export const mayBeUnreachable = (error: unknown): error is CliError =>
     error instanceof NotPermitted ||
     error instanceof ConfigError ||
     error instanceof UsageError ||
+    error instanceof UnreadableRecord ||
     error instanceof Locked
   );
 

@@ -15,9 +15,11 @@ import { join } from 'node:path';
 import { homeDirectory } from '../../account.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import { planFields } from '../../cluster/runs/lock-record.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
+import { checkStored, NewerRecord, storedVersion } from '../../cluster/runs/stored-version.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -47,7 +49,7 @@ export class Journal {
     this.#file = withFileError(journal, () => {
       makePrivateDirectory(this.directory);
       if (!existsSync(join(this.directory, planFile)))
-        writeAtomically(join(this.directory, planFile), JSON.stringify(plan));
+        writeAtomically(join(this.directory, planFile), JSON.stringify({ ...plan, version: storedVersion }));
       const isTorn = existsSync(journal) && !/(^|\n)$/.test(readFileSync(journal, 'utf8'));
       const file = openSync(journal, 'a', 0o600);
       // A partial line left by a crash must not corrupt the next event.
@@ -86,27 +88,26 @@ export function recordedRuns(state: string): readonly RecordedRun[] {
   if (!existsSync(directory)) return [];
   return readdirSync(directory)
     .filter((run) => existsSync(join(directory, run, planFile)))
-    .map((run) => readRun(state, run))
+    .flatMap((run) => readRun(state, run) ?? [])
     .toSorted((one, other) => (one.run < other.run ? -1 : 1));
 }
 
-function readRun(state: string, run: string): RecordedRun {
+/** Throws UnreadableRecord, because skipping a plan could hide an open run. Skips a run that a newer rabbitctl has ended. */
+function readRun(state: string, run: string): RecordedRun | undefined {
   const directory = runDirectory(state, run);
-  const plan = readPlan(directory);
-  const journal = join(directory, journalFile);
-  const lines = existsSync(journal) ? readFileSync(journal, 'utf8').split('\n') : [];
-  return { run, directory, plan, events: lines.flatMap(parseEvent) };
-}
-
-/** Throws DataError for a damaged plan. Skipping it could hide an unfinished run. */
-function readPlan(directory: string): Plan {
-  const file = join(directory, planFile);
+  const [file, journal] = [join(directory, planFile), join(directory, journalFile)];
+  const events = existsSync(journal) ? readFileSync(journal, 'utf8').split('\n').flatMap(parseEvent) : [];
+  const hint = `Move ${directory} away. If that run is unfinished, resume it with --take-over: the cluster has its plan.`;
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as Plan;
-  } catch (cause) {
-    if (!(cause instanceof SyntaxError)) throw fileError(cause, file, 'read');
-    const hint = `Move ${directory} away. If that run is unfinished, resume it with --take-over: the cluster has its plan.`;
-    throw new DataError(`${file} is damaged: it is not valid JSON`, { hint, cause });
+    const { version: _, ...plan } = checkStored<Plan & { version?: number }>(readFileSync(file, 'utf8'), {
+      origin: file,
+      fields: planFields,
+      hint,
+    });
+    return { run, directory, plan, events };
+  } catch (error) {
+    if (error instanceof NewerRecord && isFinished({ events })) return undefined;
+    throw error instanceof DataError ? error : fileError(error, file, 'read');
   }
 }
 
@@ -187,7 +188,7 @@ function isOfCluster({ plan }: RecordedRun, cluster: string, members: readonly s
   return members.length === 0 ? plan.cluster === cluster : plan.members.some((name) => members.includes(name));
 }
 
-export function isFinished({ events }: RecordedRun): boolean {
+export function isFinished({ events }: Pick<RecordedRun, 'events'>): boolean {
   const last = events.findLast(({ event }) => event === 'ended');
   return last?.event === 'ended' && last.outcome !== 'paused';
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Usage } from '../../checks/applications/usage.js';
+import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
 import { DataError } from '../../errors.js';
 import { fileError } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
@@ -32,17 +33,17 @@ export const saveNotes = (engine: Engine, notes: ApplicationNotes): void => writ
 /** Like `loadNotes`, for any file of notes. */
 export function readNotes<Notes>(file: string): Notes | undefined {
   try {
-    return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Notes) : undefined;
-  } catch (cause) {
-    if (!(cause instanceof SyntaxError)) throw fileError(cause, file, 'read');
-    throw new DataError(`${file} is damaged: it is not valid JSON`, { hint: 'Delete it, then resume.', cause });
+    const shape = { origin: file, fields: {}, hint: 'Delete it, then resume.' };
+    return existsSync(file) ? checkStored<Notes>(readFileSync(file, 'utf8'), shape) : undefined;
+  } catch (error) {
+    throw error instanceof DataError ? error : fileError(error, file, 'read');
   }
 }
 
 export function writeNotes(file: string, notes: object): void {
   try {
     makePrivateDirectory(dirname(file));
-    writeAtomically(file, JSON.stringify(notes));
+    writeAtomically(file, JSON.stringify({ ...notes, version: storedVersion }));
   } catch (cause) {
     throw fileError(cause, file, 'write');
   }

@@ -8,7 +8,7 @@ import { migrationParameterPrefix, runParameters } from '../../cluster/runs/lock
 import type { Member } from '../../cluster/runs/member.js';
 import { belongsToMigration, migrationKinds, temporaryPrefix } from '../../cluster/runs/migration-objects.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { CliError } from '../../errors.js';
+import { CheckFailed, CliError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { mapSideBySide } from '../../side-by-side.js';
@@ -17,15 +17,33 @@ import { type Engine, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 
-/** Downloads what the nodes still need, several at a time: a repository that is down stops the run before the first node stops. */
+/** Downloads what the nodes still need, several at a time: a package that is missing, new or old, stops the run before the first node stops. */
 export async function stagePackages(engine: Engine): Promise<void> {
   const nodes = nodesToUpgrade(engine);
   if (nodes.length === 0) return;
   await runClusterState(engine, 'stage', async (timeout) => {
     const stage = ({ member, node }: (typeof nodes)[number]) =>
       member.packages.stage(node.candidate ?? '', timeout * 1000, node.erlang);
-    await engine.stopwatch.waiting(() => mapSideBySide(nodes, stage, engine.plan.options.parallelStage));
+    const { parallelStage, overrides } = engine.plan.options;
+    const gone = await engine.stopwatch.waiting(() => mapSideBySide(nodes, stage, parallelStage));
+    const lacks = nodes.flatMap(({ node }, index) => describeLack(node, gone[index]?.names ?? []) ?? []);
+    if (lacks.length === 0) return;
+    const message = `a rollback would fail, because installed packages cannot be downloaded again:\n${lacks.join('\n')}`;
+    if (overrides.includes('no-way-back')) return engine.emit({ event: 'warning', message });
+    throw new CheckFailed(message, {
+      hint: `${[...new Set(gone.flatMap((one) => one?.advice ?? []))].join('\n')} Then resume.`,
+      accept: { override: 'no-way-back', lead: 'To upgrade without a way back' },
+    });
   });
+}
+
+/** A rollback needs only those packages of RabbitMQ and Erlang that the upgrade changes. */
+function describeLack({ name: node, packages, changes }: NodePlan, gone: readonly string[]): string | undefined {
+  const needed = packages.filter(({ name }) => gone.includes(name) && changes.some((change) => change.name === name));
+  const byVersion = [...new Set(needed.map(({ version }) => version))].map(
+    (version) => `${version} of ${needed.flatMap((one) => (one.version === version ? one.name : [])).join(', ')}`,
+  );
+  return needed.length === 0 ? undefined : `  ${node}: ${byVersion.join('; ')}`;
 }
 
 /**

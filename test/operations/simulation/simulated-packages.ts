@@ -29,7 +29,7 @@ export function simulatedPackages(host: Host, shape: WorldShape | undefined): Pa
     erlangOffers: async () => [],
     pinnedDowngrades: async () => [],
     changes: async (to) => [{ name: 'rabbitmq-server', from: (await installed()).version, to }],
-    stage: async (version) => {
+    stage: async (version): Promise<undefined> => {
       const { code } = await runAsRoot(host, [installer, 'stage', version], { deadline: 1_800_000 });
       if (code !== 0) throw new CheckFailed(`cannot download ${version}`);
     },
