@@ -109,6 +109,16 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       await machine().run(['sh', '-c', 'mv /srv/Packages /srv/repository/ && apt-get update']);
     });
 
+    test('names an installed package that neither a repository nor the archives have', async () => {
+      const patch = `${present}+patch1`;
+      await said('sh', '-c', `mv /srv/repository/rabbitmq-server_${present}_all.deb /srv/`);
+      const gone = await apt.stage(patch);
+      await said('sh', '-c', 'cp /srv/*.deb /var/cache/apt/archives/');
+      const archived = await apt.stage(patch);
+      await said('sh', '-c', 'mv /srv/*.deb /srv/repository/');
+      expect([gone?.names, archived]).toEqual([['rabbitmq-server'], undefined]);
+    });
+
     test('fails to stage if the repository is down, and installs nothing unstaged', async () => {
       await machine().run(['sh', '-c', takeDown]);
       await expect(apt.stage(`${present}+patch1`)).rejects.toThrow(Unavailable);
@@ -120,7 +130,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       const version = await apt.candidate(later === 'forky' ? '4.3.6' : '3.10.8');
       const changes = await apt.changes(version);
       expect(changes.map(({ name }) => name)).toContain('erlang-base');
-      await apt.stage(version);
+      expect(await apt.stage(version)).toBeUndefined();
       await machine().run(['sh', '-c', takeDown]);
       await done(apt.installArgv(version));
       expect((await apt.installed()).version).toBe(version);

@@ -24,6 +24,21 @@ withOwnLab({ suite: 'trixie', hosts: 1, prefix: 'dnf' }, 'an upgrade with dnf', 
   });
   afterAll(() => operator?.leave());
 
+  test('a run pauses before the node stops if no repository has the installed RPM', async ({ onTestFinished }) => {
+    const index = (option: string) => shellOn(host, `createrepo_c ${option} /srv/rpms && dnf --refresh makecache`);
+    await index(`--excludes '*-1.el9.*'`);
+    onTestFinished(async () => {
+      await operator.run('rolling-upgrade', 'abort', '--yes');
+      await index('');
+    });
+    expect((await upgradeTo(3)).events.at(-1)).toMatchObject({
+      reason: 'stage',
+      message: expect.stringContaining(`${release(1)} of rabbitmq-server`),
+      hint: expect.stringContaining('--allow-no-way-back'),
+    });
+    pausedIn(await operator.run('rolling-upgrade', 'resume', '--allow-no-way-back'), 'trial');
+  });
+
   test('the trial finds a plugin that the new RPM lacks, and leaves the machine unchanged', async () => {
     const starts = await startsOn(host);
     const ran = await upgradeTo(3);

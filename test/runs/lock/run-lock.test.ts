@@ -26,7 +26,7 @@ it('records the owner and the operation; the plan is stored next to it, without 
   const lock = new RunLock(membersWith(store, names), record, handClock().clock);
   await lock.take(plan);
   expect(shown(store)).toMatchObject({ run: 'r1', owner, paused: false, target: '4.0.9' });
-  expect(store.get(planParameter)).toEqual({ run: 'r1', cluster: 'prod', members: names });
+  expect(store.get(planParameter)).toEqual({ version: 1, run: 'r1', cluster: 'prod', members: names });
 });
 
 it('is refused while another run has it, and names that run', async () => {

@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import { path } from '../../../src/api/management-api.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import { changeQueueSpec } from '../../../src/operations/change-queue/spec.js';
 import { reachThroughAnyMember } from '../../../src/runs/nodes/reach-cluster.js';
+import { reachForAction } from '../../../src/runs/runner/dispatch.js';
 import { deadPort } from '../../cluster/fake-broker.js';
 import { open, startBroker, three } from '../../cluster/opened.js';
 
@@ -60,5 +62,19 @@ test('without a journal or a config file, the tool of a drained node names the m
   const tools = { ...listening(b.port), rabbitmqctl: { disk_nodes: members } };
   const { cluster } = await open({ node: 'a@lap', url: `http://127.0.0.1:${await deadPort()}` }, '', tools);
   await reachThroughAnyMember(cluster, () => []);
+  expect(await answering(cluster)).toBe('b@lap');
+});
+
+const seeing = (name: string, rowOf: (member: string) => object) =>
+  startBroker({ name, answers: { '/api/nodes': members.map((one) => ({ name: one, running: true, ...rowOf(one) })) } });
+const split = (name: string) => ({ partitions: name === 'a@lap' ? [] : ['a@lap'] });
+
+test.each([
+  ['is cut off', (name: string) => ({ running: name === 'a@lap' }), (name: string) => ({ running: name !== 'a@lap' })],
+  ['is split off', split, split],
+])('a run over HTTP resumes with the majority if the node of -n %s', async (_, own, others) => {
+  const brokers = await Promise.all(members.map((name) => seeing(name, name === 'a@lap' ? own : others)));
+  const { cluster } = await open({ node: 'a@lap' }, three(brokers.map(({ port }) => port)));
+  await reachForAction(changeQueueSpec, 'resume', { cluster, env: {} });
   expect(await answering(cluster)).toBe('b@lap');
 });

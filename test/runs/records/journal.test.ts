@@ -1,4 +1,4 @@
-import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -14,7 +14,7 @@ beforeEach(() => {
 afterEach(() => rmSync(state, { recursive: true, force: true }));
 
 const planOf = (kind: 'upgrade' | 'restart', members: readonly string[]): Plan =>
-  ({ cluster: 'prod', options: { kind }, nodes: [], members }) as unknown as Plan;
+  ({ cluster: 'prod', options: { kind, overrides: [] }, nodes: [], members }) as unknown as Plan;
 const plan = planOf('upgrade', ['rabbit@mq1', 'rabbit@mq2']);
 const event = (happening: object): RunEvent =>
   ({ version: 1, time: '2026-11-25T12:00:00Z', run: 'r', ...happening }) as RunEvent;
@@ -94,4 +94,12 @@ it('says what to do after a write error', () => {
   expect(() => journal.write(note('late'))).toThrow(
     expect.objectContaining({ name: 'FileError', hint: expect.stringContaining('disk space') }),
   );
+});
+
+it('refuses the run of a newer rabbitctl until it has ended', () => {
+  const file = join(record('r', plan).directory, 'plan.json');
+  writeFileSync(file, '{"version":2}');
+  expect(() => recordedRuns(state)).toThrow(`a newer rabbitctl wrote ${file}`);
+  record('r', plan, event({ event: 'ended', outcome: 'done' }));
+  expect(recordedRuns(state)).toEqual([]);
 });

@@ -1,0 +1,133 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { lockParameter, planParameter } from '../../src/cluster/runs/lock-record.js';
+import { NewerRecord, UnreadableRecord } from '../../src/cluster/runs/stored-version.js';
+import { Locked } from '../../src/errors.js';
+import { expectGone, fourth, mq1, mq2, mq3, mq4, open } from './remove-node-scene.js';
+import { broken, openIncident } from './simulation/incidents.js';
+import { crash, startBroker } from './simulation/machine.js';
+import { endedOf, openScene, type Scene } from './simulation/scene.js';
+import type { AnyOptions } from './specs.js';
+
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('../../src/runs/nodes/open-members.js', async () => {
+  const cluster = await import('./simulation/simulated-cluster.js');
+  return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
+});
+vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+}));
+
+function openRun(options: Partial<AnyOptions>): Scene {
+  const scene = openScene({ options });
+  onTestFinished(scene.end);
+  return scene;
+}
+
+const kill =
+  ({ world }: Scene, name: string) =>
+  () =>
+    crash(world, world.node(name), false);
+const warningsOf = ({ events }: Scene) => events.flatMap((event) => (event.event === 'warning' ? event.message : []));
+
+async function startAgain({ world, sleep }: Scene, name: string): Promise<void> {
+  startBroker(world, world.node(name), undefined);
+  await sleep(400);
+}
+
+it('does not report the nodes that the run stops itself', async () => {
+  const scene = openRun({ kind: 'restart' });
+  await scene.use('run');
+  expect(warningsOf(scene).join()).not.toContain('down or cut off');
+  expect(scene.events.at(-1)).toMatchObject({ outcome: 'done', missingMembers: [], splitMembers: [] });
+});
+
+it('names a member that fails in the last step', async () => {
+  const scene = openRun({ kind: 'restart' });
+  await scene.use('run', { meanwhile: { release: kill(scene, mq1) } });
+  expect(warningsOf(scene)).toContain(`the member ${mq1} is down or cut off`);
+  expect(scene.events.at(-1)).toMatchObject({
+    outcome: 'done',
+    missingMembers: [mq1],
+    hint: expect.stringContaining(`start-node ${mq1}`),
+  });
+});
+
+it.each(['verify-drain', 'stop-app'] as const)('remove-node revives its node if a peer fails in %s', async (state) => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { [state]: kill(scene, mq2) } });
+  expect(fourth(scene).drained).toBe(false);
+  expect(scene.events.at(-1)).toMatchObject({
+    message: `the cluster needs ${mq4}, because it lacks ${mq2}`,
+    hint: expect.stringMatching(/back in service.*start-node rabbit@mq2/s),
+  });
+  await startAgain(scene, mq2);
+  expect((await scene.use('resume')).code, endedOf(scene)).toBe(0);
+  expectGone(scene);
+});
+
+it.each([
+  ['drain-node', 'verify-drain'],
+  ['drain-node', 'verify'],
+  ['restart-node', 'verify-drain'],
+] as const)('%s revives its node if a peer fails in %s', async (kind, state) => {
+  const scene = openRun({ kind, nodes: [mq3] });
+  await scene.use('run', { meanwhile: { [state]: kill(scene, mq2) } });
+  expect(scene.events.at(-1)).toMatchObject({ outcome: 'paused', reason: state, nodes: { [mq3]: 'to-do' } });
+  expect(scene.world.node(mq3).drained).toBe(false);
+  await startAgain(scene, mq2);
+  expect((await scene.use('resume')).code, endedOf(scene)).toBe(0);
+  expect(scene.world.node(mq3).drained).toBe(kind === 'drain-node');
+});
+
+it('an abort names the missing member', async () => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { 'verify-drain': kill(scene, mq2) } });
+  await scene.use('abort');
+  expect(scene.events.at(-1)).toMatchObject({ outcome: 'aborted', missingMembers: [mq2] });
+});
+
+/** A partitioned cluster with the lock and the plan of another machine's run. */
+function openLocked(change: object = {}): Scene {
+  const scene = openIncident('partitioned');
+  onTestFinished(scene.end);
+  const owner = { user: 'ann', host: 'far', pid: 1 };
+  const lock = { run: 'r', kind: 'upgrade', members: [mq1, mq2, mq3], owner, paused: true, up: [mq1], ...change };
+  scene.world.parameters.set(lockParameter, lock).set(planParameter, { run: 'r' });
+  return scene;
+}
+
+it.each(['resume', 'resume --take-over', 'abort'] as const)(
+  'a repair returns the lock of a paused run after %s',
+  async (action) => {
+    const scene = openLocked();
+    const before = new Map(scene.world.parameters);
+    await scene.use('run', { killedIn: 'set-aside' });
+    expect(scene.world.parameters.get(lockParameter)).toMatchObject({ kind: 'repair-node' });
+    const { code } = await scene.use(action, {}, action.endsWith('over') ? scene.other : scene.one);
+    expect(code, endedOf(scene)).toBe(action === 'abort' ? 76 : 0);
+    expect(scene.world.parameters).toEqual(before);
+  },
+);
+
+it.each([
+  [{ paused: false }, Locked],
+  [{ node: broken, state: 'install' }, Locked],
+  [{ version: 2 }, NewerRecord],
+  [{ owner: undefined }, UnreadableRecord],
+])('a lock with %o keeps a repair out', async (change, kind) => {
+  const scene = openLocked(change);
+  const before = new Map(scene.world.parameters);
+  expect((await scene.use('run')).error).toBeInstanceOf(kind);
+  expect(scene.world.parameters).toEqual(before);
+});
+
+it('a take-over refuses the plan of a newer rabbitctl before any write', async () => {
+  const scene = openRun({ kind: 'restart' });
+  const { parameters } = scene.world;
+  await scene.use('run', { interruptedIn: 'gate' });
+  parameters.set(planParameter, { ...(parameters.get(planParameter) as object), version: 2 });
+  const before = new Map(parameters);
+  expect((await scene.use('resume --take-over', {}, scene.other)).error).toBeInstanceOf(NewerRecord);
+  expect(parameters).toEqual(before);
+});
