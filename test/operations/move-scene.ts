@@ -71,6 +71,7 @@ export class MoveScene {
       ...{ run: 'r1', plan, cluster: this.cluster, signal: new AbortController().signal, emit: () => {} },
       clock: { now: () => this.now, sleep: async (ms: number) => (this.now += ms) },
       lock: { check: async () => {}, announce: async () => {} },
+      memberWatch: { beforeStep: async () => {} },
       stopwatch: { waited: 0, waiting: (work: () => unknown) => work() },
     } as unknown as Engine;
   }
