@@ -22,14 +22,15 @@ export async function haveExpired(run: MigrationRun, messages: number): Promise<
 }
 
 /** Undefined without the node tool. */
-export async function readExpiries({ engine }: MigrationRun): Promise<Expiries | undefined> {
+export async function readExpiries(run: MigrationRun): Promise<Expiries | undefined> {
+  run.report('asking the brokers how many messages have expired');
   const expression = `Nodes = lists:sort([node() | nodes()]),
     Ask = fun(M, F, A) -> element(1, rpc:multicall(Nodes, M, F, A, 5000)) end,
     Counts = [N || #{} = All <- Ask(rabbit_global_counters, overview, []),
       #{messages_dead_lettered_expired_total := N} <- maps:values(All)],
     Brokers = {Ask(os, getpid, []), Ask(erlang, whereis, [rabbit_sup])},
     io:format("line ~b ~b~n", [erlang:phash2(Brokers), lists:sum(Counts)]).`;
-  const lines = await linesFromAnyNode(engine.cluster, expression);
+  const lines = await linesFromAnyNode(run.engine.cluster, expression);
   const [, brokers, messages] = (!(lines instanceof CliError) && /^(\d+) (\d+)$/.exec(lines[0] ?? '')) || [];
   return brokers === undefined ? undefined : { brokers, messages: Number(messages) };
 }

@@ -51,7 +51,7 @@ export async function reopen(run: MigrationRun): Promise<readonly string[]> {
         // A quorum queue may still report the messages that are held by now.
         if (access !== undefined && queues.some(wasQuorum) && !done.includes('replace')) {
           await stopShovels(run, { from: vhost, to: vhost });
-          await awaitQuorumCounts(run);
+          if (!(await showsAllHeld(run))) await awaitQuorumCounts(run);
         }
         await returnAllHeld(run, leaderless);
         if (counted !== undefined) counts = [await countsText(run)];
@@ -83,6 +83,14 @@ export async function undoAttempt(run: MigrationRun, pause: Paused): Promise<Pau
   );
   const hint = [pause.hint ?? [], `No queue was deleted. ${outcome}`].flat().join('\n');
   return new Paused(pause.reason, pause.message, { hint, cause: pause });
+}
+
+async function showsAllHeld(run: MigrationRun): Promise<boolean> {
+  const found = await run.queues();
+  return run.record.queues.every(({ name }, index) => {
+    const held = run.record.held?.[index];
+    return held !== undefined && found.get(name)?.messages === 0 && found.get(holdingNames(name)[0])?.messages === held;
+  });
 }
 
 /** Brings back the missing queues and bindings. Returns the quorum queues that have no leader. */
