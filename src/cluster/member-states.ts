@@ -56,7 +56,9 @@ const namesOf = (rows: readonly ClusterNode[]): readonly string[] => rows.map(({
 function splitOff(rows: readonly ClusterNode[]): readonly string[] | undefined {
   if (rows.length === 1) return [];
   if (rows.every(({ partitions }) => partitions === undefined)) return undefined;
-  const reports = (one: ClusterNode, other: ClusterNode) => one.running && one.partitions?.includes(other.name ?? '');
+  // A member that has stopped stays in the statistics of its peers for a while.
+  const reports = (one: ClusterNode, other: ClusterNode) =>
+    one.running && other.running && one.partitions?.includes(other.name ?? '');
   const counts = rows.map((one) => rows.filter((other) => reports(one, other) || reports(other, one)).length);
   const most = Math.max(1, ...counts);
   return namesOf(rows.filter((_row, index) => counts[index] === most));

@@ -28,6 +28,7 @@ it.each([
   ],
   [[up('a'), up('b')], undefined],
   [[up('a')], []],
+  [[up('a', ['c']), up('b', []), { name: 'c', running: false }], []],
 ])('finds the smaller side of a partition: %j', async (nodes, split) => {
   expect(await read(nodes)).toMatchObject({ split });
 });

@@ -80,6 +80,13 @@ it.each([
   expect(scene.world.node(mq3).drained).toBe(kind === 'drain-node');
 });
 
+it('the abort of a drain does not call a revived node done', async () => {
+  const scene = openRun({ kind: 'drain-node', nodes: [mq3] });
+  await scene.use('run', { meanwhile: { verify: kill(scene, mq2) } });
+  await scene.use('abort');
+  expect(scene.events.at(-1)).toMatchObject({ outcome: 'aborted', nodes: { [mq3]: 'to-do' } });
+});
+
 it('an abort names the missing member', async () => {
   const scene = open();
   await scene.use('run', { meanwhile: { 'verify-drain': kill(scene, mq2) } });

@@ -32,11 +32,12 @@ export function checkStored<T>(stored: unknown, { origin, fields, hint, newest =
     throw damaged('it is not valid JSON', error);
   }
   if (typeOf(value) !== 'object') throw damaged('it is not an object');
-  const { version = 1 } = asRecord(value);
-  if (!Number.isInteger(version) || Number(version) < 1) throw damaged('its version is not a positive integer');
-  if (Number(version) > newest)
+  const { version: format = 1 } = asRecord(value);
+  if (typeof format !== 'number' || !Number.isInteger(format) || format < 1)
+    throw damaged('its version is not a positive integer');
+  if (format > newest)
     throw new NewerRecord(
-      `a newer rabbitctl wrote ${origin}: it has version ${version}, and this one reads up to ${newest}`,
+      `a newer rabbitctl wrote ${origin}: it has version ${format}, and this one reads up to ${newest}`,
       {
         hint: 'Use the rabbitctl that began the run, or a later one.',
       },

@@ -36,6 +36,7 @@ import {
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { makePlan } from '../../runs/preflight/preflight.js';
+import type { NodePlan } from '../../runs/records/plan.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { drain, revive, verifyDrain } from '../../runs/steps/drain.js';
@@ -120,9 +121,12 @@ export const drainNode: Procedure = {
       ...(inMaintenance !== undefined && { drained: inMaintenance }),
     };
   },
-  planRollback: planRollingRollback,
-  stateAfterAbort: rollingStateAfterAbort,
+  planRollback: (engine, node) => planRollingRollback(engine, reopened(node)),
+  stateAfterAbort: (engine, node) => rollingStateAfterAbort(engine, reopened(node)),
 };
+
+/** Only the node can tell whether it is still drained. */
+const reopened = (node: NodePlan): NodePlan => ({ ...node, standing: 'half-way', wasUp: false });
 
 /** Only the node's own machine matters, and an alarm may be the reason for the drain. */
 const checks: Readonly<Record<string, Check>> = {
