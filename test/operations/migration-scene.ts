@@ -48,7 +48,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
     clock: { now: () => now, sleep: async (ms: number) => (now += ms) },
     signal: new AbortController().signal,
     lock: { check: async () => {}, announce: async () => {} },
-    memberWatch: { beforeStep: async () => {} },
+    memberWatch: { beforeStep: async () => {}, look: async () => {} },
     stopwatch: { waited: 0, waiting: (work: () => unknown) => work() },
     plan: { members: [], options: { overrides: [], timeouts: { 'move-in': 2 } } },
     emit: () => {},

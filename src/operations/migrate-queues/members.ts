@@ -39,7 +39,9 @@ export async function findFault(
   const states = await readMemberStates(api, { signal: engine.signal });
   if (states === undefined) return faults.includes('missing') ? new MemberFault('unknown') : undefined;
   const fault = faults.find((one) => states[one]?.length);
-  return fault && new MemberFault(fault, states[fault]);
+  // A node that is cut off misses all others. The fault stands, but the majority names it better.
+  const missing = fault === 'missing' ? (await engine.memberWatch.look())?.missing : undefined;
+  return fault && new MemberFault(fault, missing?.length ? missing : states[fault]);
 }
 
 /** Throws MemberFault. */

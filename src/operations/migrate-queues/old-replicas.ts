@@ -1,7 +1,6 @@
 // Raft knows a quorum queue only by its name. A node that misses the deletion keeps its replica, which can win an
 // election in the next queue of that name and overwrite it. So the name stays unused until that node is back.
 
-import { commandToType } from '../../advice.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue } from '../../api/topology.js';
@@ -93,6 +92,5 @@ export const placeholderError = (
         ? [`It drops dead letters too, so the backlog of these queues stays held: ${joinNames(senders)}`]
         : []),
       `When the member is back: ${run.command('abort')}`,
-      `If it is lost for good, first remove it: ${commandToType('forget_cluster_node', ['NODE'])}`,
     ].join('\n'),
   });

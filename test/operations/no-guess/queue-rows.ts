@@ -57,7 +57,11 @@ function queueRow(
       [
         'mq2 is newer',
         ({ answers }) => {
-          const member = (name: string, version: string) => ({ name, applications: [{ name: 'rabbit', version }] });
+          const member = (name: string, version: string) => ({
+            name,
+            running: true,
+            applications: [{ name: 'rabbit', version }],
+          });
           answers.nodes = [member(mq1, '3.10.8'), member(mq2, '3.11.28')];
         },
         { takenBecause: 'the queue itself has reported that it is empty' },
