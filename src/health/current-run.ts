@@ -67,7 +67,10 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
     const planned = asRecord(options.migration ?? options.change).vhost;
     const closed = [...stored]
       .flatMap(([name, value]) => (name.startsWith(migrationParameterPrefix) ? closedBy(name, value, members) : []))
-      .map((one) => ({ ...one, hasLock: held?.kind === one.command && (planned ?? one.source) === one.source }));
+      .map((one) => ({
+        ...one,
+        hasLock: (held?.beside ?? held)?.kind === one.command && (planned ?? one.source) === one.source,
+      }));
     const blocksPublishers = options.drainQueues === true && blockingStates.includes(held?.state);
     return { run, closed, blocksPublishers, ...(betweenHops && { isBetweenHops: true }) };
   } catch (error) {

@@ -87,6 +87,20 @@ it('the abort of a drain does not call a revived node done', async () => {
   expect(scene.events.at(-1)).toMatchObject({ outcome: 'aborted', nodes: { [mq3]: 'to-do' } });
 });
 
+it('revives a node whose peers have all failed, and names them', async () => {
+  const scene = openRun({ kind: 'drain-node', nodes: [mq3] });
+  await scene.use('run', { meanwhile: { 'verify-drain': () => [mq1, mq2].map((name) => kill(scene, name)()) } });
+  expect(scene.world.node(mq3).drained, endedOf(scene)).toBe(false);
+  expect(scene.events.at(-1)).toMatchObject({ missingMembers: [mq1, mq2] });
+});
+
+it('keeps the stopped node in the lock if a resume ends before its first step', async () => {
+  const scene = openRun({});
+  await scene.use('run', { interruptedOn: 'install is in progress' });
+  await scene.use('resume', { killedOn: '"resumed":true' });
+  expect(scene.world.parameters.get(lockParameter)).toMatchObject({ state: 'install', paused: false });
+});
+
 it('an abort names the missing member', async () => {
   const scene = open();
   await scene.use('run', { meanwhile: { 'verify-drain': kill(scene, mq2) } });

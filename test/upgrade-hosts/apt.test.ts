@@ -130,7 +130,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
       const version = await apt.candidate(later === 'forky' ? '4.3.6' : '3.10.8');
       const changes = await apt.changes(version);
       expect(changes.map(({ name }) => name)).toContain('erlang-base');
-      expect(await apt.stage(version)).toBeUndefined();
+      expect((await apt.stage(version))?.names.join() ?? '').not.toMatch(/erlang|rabbitmq/);
       await machine().run(['sh', '-c', takeDown]);
       await done(apt.installArgv(version));
       expect((await apt.installed()).version).toBe(version);

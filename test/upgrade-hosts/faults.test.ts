@@ -107,9 +107,14 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
       const gone = async () => !(await runningMembers(hosts.three)).includes(hosts.two.node);
       await until(`${hosts.three.name} to see that ${hosts.two.name} is down`, gone);
     });
-    const ended = pausedIn(ran, 'stop', hosts.three);
-    expect(ended.message).toContain(`${hosts.two.node} is down`);
-    expect(ended.hint).toContain('back in service');
+    const ended = ran.events.at(-1);
+    // The run may have asked for the members just before the kill. The guard of the stop then sees it.
+    expect(ended).toMatchObject({
+      outcome: 'paused',
+      reason: expect.stringMatching(/^(verify-drain|stop)$/),
+      message: expect.stringContaining(hosts.two.node),
+      hint: expect.stringContaining('back in service'),
+    });
     // A paused run keeps the package on hold, so the package status is not compared.
     const { starts, installs } = before;
     expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });

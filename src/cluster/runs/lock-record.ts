@@ -157,6 +157,7 @@ interface RunPosition {
   readonly kind: RunKind;
   readonly node?: string | undefined;
   readonly state?: string | undefined;
+  readonly beside?: RunPosition;
 }
 
 /**
@@ -164,7 +165,8 @@ interface RunPosition {
  * final steps need all nodes. Before the first turn, the lock does not show which node an earlier attempt left
  * half-done.
  */
-export function mayStartDuringRun({ kind, node, state = '' }: RunPosition, name: string): boolean {
+export function mayStartDuringRun({ kind, node, state = '', beside }: RunPosition, name: string): boolean {
+  if (beside !== undefined && isStoppedByRun(beside, name)) return false;
   if (stopsNoNode(kind)) return true;
   if (mayBeStopped(kind) || kind === 'restore') return false;
   return node === undefined ? !changesMembers(kind) && statesNeedingAllNodes.has(state) : node !== name;

@@ -80,6 +80,13 @@ export const mayBeStopped = (kind: RunKind): kind is StopKind => kind === 'stop-
 export const stopsCluster = (kind: RunKind): boolean =>
   mayBeStopped(kind) || kind === 'upgrade-all-at-once' || kind === 'restore';
 
+/** Whether no node runs once the run is done. */
+export const endsStopped = (kind: RunKind): boolean => kind === 'stop-cluster';
+
+/** Whether the first node on the command line may have failed before the run, which then deals with it. */
+export const takesFailedNode = (kind: RunKind): boolean =>
+  ['repair-node', 'remove-node', 'replace-node'].includes(kind);
+
 /** Whether the run works only on queues, and stops no node. */
 export const stopsNoNode = (kind: RunKind): boolean =>
   replacesQueues(kind) || ['move-messages', 'declare-sharded-queue', 'delete-sharded-queue'].includes(kind);

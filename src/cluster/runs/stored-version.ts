@@ -1,6 +1,6 @@
 import type { Text } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
-import { DataError } from '../../errors.js';
+import { asUnknown, DataError } from '../../errors.js';
 
 /** The `version` of stored plans, locks and records. Raise it when an older rabbitctl would act wrongly on a new one. */
 export const storedVersion = 1;
@@ -47,6 +47,12 @@ export function checkStored<T>(stored: unknown, { origin, fields, hint, newest =
     if (typeOf(found) !== type) throw damaged(found === undefined ? `it lacks ${name}` : `${name} is no ${type}`);
   }
   return value as T;
+}
+
+/** Like `asUnknown`, but a lock that cannot be read is still there. */
+export function asUnknownUnlessUnreadable(error: unknown): undefined {
+  if (error instanceof UnreadableRecord) throw error;
+  return asUnknown(error);
 }
 
 const typeOf = (value: unknown): string => (Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value);

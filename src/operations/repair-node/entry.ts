@@ -3,6 +3,7 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { lockParameter } from '../../cluster/runs/lock-record.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { asUnknownUnlessUnreadable } from '../../cluster/runs/stored-version.js';
 import { isFullName } from '../../config/addresses.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { diagnose } from '../../diagnosis/diagnose.js';
@@ -76,7 +77,7 @@ function recordedSurvivor({ cluster, env }: OperationInput): string | undefined 
 
 /** Finds the lock of a run with --gone. A lost machine may refuse the login. */
 async function lockOnMachines(cluster: Cluster, names: readonly string[]) {
-  const read = (node: Node) => readOutageLock([{ name: node.name, node }]).catch(asUnknown);
+  const read = (node: Node) => readOutageLock([{ name: node.name, node }]).catch(asUnknownUnlessUnreadable);
   return (await Promise.all((await cluster.named(names)).map(read))).find((held) => held?.kind === 'repair-node');
 }
 

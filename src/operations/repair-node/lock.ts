@@ -1,12 +1,16 @@
 import { clusterParameters, isDeadHere, isStoppedByRun } from '../../cluster/runs/lock-record.js';
 import { stopsCluster } from '../../cluster/runs/run-kind.js';
 import { lockIn } from '../../runs/lock/lock-kind.js';
+import type { RepairRunOptions } from './options.js';
 
 /** A paused run may be unable to go on or back until a node is repaired, so the repair borrows its lock. */
-export const repairLock = lockIn(clusterParameters, (held, { nodes: [name = ''] = [] }) => {
+export const repairLock = lockIn(clusterParameters, (held, { nodes: [name = ''] = [], repair }: RepairRunOptions) => {
   // A partition can keep a pause out of the lock. During an outage, the lock in the cluster is only an old copy.
   const isIdle = held.paused || (isDeadHere(held) && !stopsCluster(held.kind));
+  // Around a stop, a node that has a partition has its packages and data in order.
+  const isOnlySplit = repair?.remedy === 'restart' && ['stop', 'stop-app', 'await-boot'].includes(held.state ?? '');
   // The members of a repair's lock are all but its node.
-  const isOwnNode = held.kind === 'repair-node' ? !held.members.includes(name) : isStoppedByRun(held, name);
+  const isOwnNode =
+    held.kind === 'repair-node' ? !held.members.includes(name) : isStoppedByRun(held, name) && !isOnlySplit;
   return isIdle && !isOwnNode && held.beside === undefined;
 });

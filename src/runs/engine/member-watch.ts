@@ -1,18 +1,19 @@
 import { commandToType } from '../../advice.js';
+import { TagNeeded } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.js';
 import { isStoppedByRun, mayStartDuringRun } from '../../cluster/runs/lock-record.js';
-import { hasParts, stopsCluster } from '../../cluster/runs/run-kind.js';
+import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
-import { asUnknown, NotPermitted } from '../../errors.js';
+import { asUnknown } from '../../errors.js';
 import { findMajority, isOfMajority } from '../nodes/majority-side.js';
 import type { RunResult } from '../records/event.js';
 import type { Engine } from './engine.js';
 
 type WatchedRun = Pick<Engine, 'cluster' | 'members' | 'outsiders' | 'plan' | 'signal' | 'emit'>;
 
-/** A node answers late while it waits for a silent peer. A step does not wait for that; the last words do. In ms. */
-const deadlines = { step: 5000, end: 30_000 };
+/** A node answers late while it waits for a silent peer. A turn does not wait for that; the last words do. In ms. */
+const deadlines = { short: 5000, long: 30_000 };
 
 /** Knows which members are missing or split off during a run, and keeps its requests on the side of the majority. */
 export class MemberWatch {
@@ -58,15 +59,18 @@ export class MemberWatch {
 
   /** Asks for the members. Returns undefined if they are unknown, or if this run may have stopped any of them. */
   async look(): Promise<MemberView | undefined> {
-    return this.#ownsAllNodes ? undefined : this.#ask(deadlines.step);
+    if (this.#ownsAllNodes) return undefined;
+    // Without turns the request fails over, and a short deadline would move the run away from a node that is only busy.
+    return this.#ask(this.#run.plan.nodes.length > 0 ? deadlines.short : deadlines.long);
   }
 
   /** Adds the missing members and their remedies to the last words. A pause advises nothing for a node that the run has stopped. */
   async closing<Words extends RunResult>(words: Words): Promise<Words> {
     const { kind } = this.#run.plan.options;
     const isOpen = words.outcome === 'paused';
-    if (isOpen ? stopsCluster(kind) : kind === 'stop-cluster' && words.outcome === 'done') return words;
-    const view = await this.#ask(deadlines.end);
+    if (isOpen ? stopsCluster(kind) : endsStopped(kind) && words.outcome === 'done') return words;
+    // That state may have deleted the user of this run.
+    const view = this.#position.state === 'guest' ? this.#view : await this.#ask(deadlines.long);
     const adding = (lines: readonly string[]): Words =>
       lines.length === 0 ? words : { ...words, hint: [words.hint || [], lines].flat().join('\n') };
     if (view === undefined)
@@ -85,7 +89,7 @@ export class MemberWatch {
   /** A node that is repaired or removed may be down. Before the first step, so may any node that had its turn. */
   #isLeftToRun(name: string): boolean {
     const { options, nodes } = this.#run.plan;
-    if (['repair-node', 'remove-node', 'replace-node'].includes(options.kind)) return options.nodes?.[0] === name;
+    if (takesFailedNode(options.kind)) return options.nodes?.[0] === name;
     return this.#position.state === undefined && nodes.some((node) => node.name === name);
   }
 
@@ -104,19 +108,21 @@ export class MemberWatch {
     const { cluster, members, plan, signal } = this.#run;
     const read = (api: ManagementApi) =>
       readMemberView(api, { deadline, signal }).catch((error: unknown) => {
-        this.#isRefused ||= error instanceof NotPermitted;
+        this.#isRefused ||= error instanceof TagNeeded;
         return signal.aborted ? undefined : asUnknown(error);
       });
     const peers = members.filter(({ name }) => name !== this.#position.node);
     // A run without turns may have only one address, such as a load balancer's.
     const first = plan.nodes.length === 0 ? undefined : (peers.find(({ name }) => name === this.#witness) ?? peers[0]);
     let view = await read(first?.node.api ?? cluster.api);
+    // A node that has lost its data lists only itself.
+    if (view?.members.length === 1 && members.length > 1) view = undefined;
     if (view === undefined ? first !== undefined : !isOfMajority(view, first?.name)) {
       const found = await findMajority(
         members.filter((one) => one !== first).map(({ node }) => node),
         read,
       );
-      [view, this.#witness] = [found?.view ?? view, found?.name];
+      if (found && (found.isMajority || view === undefined)) [view, this.#witness] = [found.view, found.name];
     }
     if (view === undefined) return undefined;
     this.#view = view;

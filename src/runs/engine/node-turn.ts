@@ -1,8 +1,8 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { checkPeers, isDrained } from '../../checks/views.js';
+import { checkPeers, isDrained, readLocalView } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
+import { asUnknown, CliError, Interrupted, Locked } from '../../errors.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { type Engine, Paused } from './engine.js';
 import type { NodeFacts } from './node-facts.js';
@@ -98,7 +98,8 @@ export class NodeNeeded extends Paused {}
 
 /** Throws NodeNeeded if the node is drained while another member is missing. */
 export async function assertNotNeeded({ engine, member, peers, state }: NodeContext): Promise<void> {
-  const missing = (await engine.memberWatch.look())?.missing ?? [];
+  if (peers.length === 0) return;
+  const missing = (await engine.memberWatch.look())?.missing ?? (await missedBy(member).catch(asUnknown)) ?? [];
   if (missing.length === 0 || missing.includes(member.name)) return;
   if (
     !(await isDrained(
@@ -110,6 +111,12 @@ export async function assertNotNeeded({ engine, member, peers, state }: NodeCont
   throw new NodeNeeded(state, `the cluster needs ${member.name}, because it lacks ${missing.join(', ')}`, {
     node: member.name,
   });
+}
+
+/** If all its peers are down, only the tool of a drained node answers. */
+async function missedBy(member: Member): Promise<readonly string[]> {
+  const { members, running } = await readLocalView(member);
+  return members.filter((name) => name !== member.name && !(name in running));
 }
 
 /** Journals, announces and performs a step, if it applies. */

@@ -89,6 +89,9 @@ export class RunLock {
     const isOther = held !== undefined && held.run !== this.#record.run && held.run !== from;
     if (isOther && !this.#rules.worksBeside?.(held)) throw lockedBy(held);
     const beside = isOther ? held : held?.beside;
+    // Until the next step, the lock must still show a node that this run has stopped.
+    if (!isOther && held?.node && held.state && this.#record.state === undefined)
+      this.#record = { ...this.#record, node: held.node, state: held.state };
     await this.#write(beside === undefined ? {} : { beside }, true);
     await this.#clock.sleep(500);
     await this.check();

@@ -25,7 +25,9 @@ async function reviveIfDrained(context: NodeContext): Promise<string> {
   const { member, peers, state } = context;
   try {
     if (!(await isDrained(member, peers)))
-      return state === 'gate' || state === 'grow' ? nodeConditions[state] : `the node is still a member; ${replicas}`;
+      return state === 'gate' || state === 'grow'
+        ? nodeConditions[state]
+        : `the node is still a member${state === 'stop-app' ? ', and may be stopped' : ''}; ${replicas}`;
     await revive(context);
     return `the node was drained and is back in service; ${replicas}`;
   } catch (error) {

@@ -11,21 +11,22 @@ export async function followMajority(cluster: Cluster): Promise<void> {
   const read = (api: ManagementApi) => readMemberView(api, { deadline: 30_000 }).catch(asUnknown);
   const own = await read(cluster.api);
   if (own === undefined || isOfMajority(own)) return;
-  const view = (await findMajority(await cluster.named(own.members), read))?.view;
-  if (view !== undefined) cluster.avoid([...view.missing, ...(view.split ?? [])]);
+  const found = await findMajority(await cluster.named(own.members), read);
+  if (found?.isMajority) cluster.avoid([...found.view.missing, ...(found.view.split ?? [])]);
 }
 
 /** True if the node that gave this view is with most members. Without its name, any partition makes that doubtful. */
 export const isOfMajority = ({ members, missing, split = [] }: MemberView, name?: string): boolean =>
   missing.length * 2 < members.length && (name === undefined ? split.length === 0 : !split.includes(name));
 
-/** Asks all these nodes, and returns the first that is with the majority. A node that has lost its data lists only itself. */
+/** Asks all these nodes, and returns the first that is with the majority, or else any that still lists its peers. */
 export async function findMajority(
   nodes: readonly Node[],
   read: (api: ManagementApi) => Promise<MemberView | undefined>,
-): Promise<{ readonly name: string; readonly view: MemberView } | undefined> {
+): Promise<{ readonly name: string; readonly view: MemberView; readonly isMajority: boolean } | undefined> {
   const answers = await Promise.all(nodes.map(async ({ name, api }) => ({ name, view: await read(api) })));
-  for (const { name, view } of answers)
-    if (view !== undefined && view.members.length > 1 && isOfMajority(view, name)) return { name, view };
-  return undefined;
+  const sides = answers.flatMap(({ name, view }) =>
+    view && view.members.length > 1 ? { name, view, isMajority: isOfMajority(view, name) } : [],
+  );
+  return sides.find(({ isMajority }) => isMajority) ?? sides[0];
 }

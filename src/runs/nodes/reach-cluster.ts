@@ -3,6 +3,7 @@ import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { memberNames, sortedMembersViaTool } from '../../cluster/discovery.js';
 import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import { asUnknownUnlessUnreadable } from '../../cluster/runs/stored-version.js';
 import { isFullName } from '../../config/addresses.js';
 import { asUnknown } from '../../errors.js';
 import { isUnreachable } from './unreachable.js';
@@ -62,7 +63,9 @@ async function askPeers(cluster: Cluster, names: readonly string[]): Promise<rea
     return { node, members, lock: lockRecordOf(lock, members) };
   };
   const nodes = await cluster.named(names.filter(isFullName));
-  return (await Promise.all(nodes.map((node) => ask(node).catch(asUnknown)))).filter((peer) => peer !== undefined);
+  return (await Promise.all(nodes.map((node) => ask(node).catch(asUnknownUnlessUnreadable)))).filter(
+    (peer) => peer !== undefined,
+  );
 }
 
 /** A drained node answers its node tool. A stopped node has its members in a file, unless it uses Khepri. */

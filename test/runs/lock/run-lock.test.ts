@@ -137,3 +137,8 @@ it.each([
 ] as const)('during %s of %s start-node may start rabbit@mq2: %s', (kind, node, allowed, state = undefined) => {
   expect(mayStartDuringRun({ kind, node, state }, 'rabbit@mq2')).toBe(allowed);
 });
+
+it('a borrowed lock still keeps start-node from the node that its lender has stopped', () => {
+  const held = { kind: 'repair-node', node: 'b', beside: { kind: 'upgrade', node: 'a', state: 'install' } } as const;
+  expect(['a', 'c'].map((name) => mayStartDuringRun(held, name))).toEqual([false, true]);
+});
