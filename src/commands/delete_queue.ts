@@ -9,7 +9,7 @@ import { fallbackReason } from '../cli/node-tool.js';
 import { requireNameOrPattern } from '../cli/support/change-matches.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { requireQueueGone } from '../cli/support/explain-errors.js';
-import { deleteMatchingQueues } from '../cli/support/matching-queues.js';
+import { deleteMatchingQueues, warnOfMissingReplicas } from '../cli/support/matching-queues.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { CheckFailed, DataError, NotFound, NotOverHttp, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
@@ -63,8 +63,16 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     } catch (error) {
       const fallsBack = fallbackReason(error, DeleteQueue, this.settings.apiOnly.value) !== undefined;
       if (fallsBack && this.#conditions !== '') await this.#checkOnNode(error);
+      if (fallsBack) await this.#warnOnce();
       throw error;
     }
+  }
+
+  #warning: Promise<void> | undefined;
+
+  #warnOnce(): Promise<void> {
+    this.#warning ??= warnOfMissingReplicas(this.context, [this.args.queue_name ?? '']);
+    return this.#warning;
   }
 
   /** The given conditions as options, for messages. */
@@ -95,6 +103,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
       if (!settings.apiOnly.value) throw new NotOverHttp(reason);
       note(`${reason}: the count is a few seconds old.`);
     }
+    await this.#warnOnce();
     // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
     const { rabbitmq } = await this.version();
     const messages =

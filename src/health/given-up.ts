@@ -59,7 +59,7 @@ export function withGivenUp(found: readonly HealthFinding[], scene: Scene): read
       if (finding.check !== 'leaders' || record === undefined) return finding;
       return {
         ...finding,
-        advice: say`${finding.advice}\nLeave out ${nodes.join(' and ')}: delete a queue that needs them, and declare it again.`,
+        advice: say`${finding.advice}\nLeave out ${nodes.join(' and ')}: delete a queue that needs them, and declare it again. They must never rejoin with their data: an old replica can overwrite the new queue.`,
       };
     });
   const stalled: readonly HealthFinding[] =

@@ -7,7 +7,9 @@ import type { Settings } from '../../config/settings.js';
 import { DataError, NotFound } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
+import { visible } from '../../format/visible.js';
 import { type CountedQueue, type CountRequest, countMessages, messagesText } from '../../queues/message-counts.js';
+import { checkDeletion } from '../../queues/missing-replicas.js';
 import { type ChangeContext, changeMatches, Kept, type Match, skipped } from './change-matches.js';
 import { requireQueueGone } from './explain-errors.js';
 
@@ -17,7 +19,7 @@ interface CountContext {
 }
 
 type QueueContext<Flags = unknown> = ChangeContext &
-  CountContext & { readonly flags: Flags & { readonly vhost: string } };
+  CountContext & { readonly interactive: boolean; readonly flags: Flags & { readonly vhost: string } };
 
 /** `delete_queue --pattern`. */
 export async function deleteMatchingQueues(
@@ -44,7 +46,21 @@ export async function deleteMatchingQueues(
       }
     },
   });
+  await warnOfMissingReplicas(
+    context,
+    matches.map(({ row: [name] }) => String(name)),
+  );
   return changeMatches(context, { verb: 'Delete', kind, columns }, matches);
+}
+
+/** Only on a terminal, so that a script gets the output of the node tool. */
+export async function warnOfMissingReplicas(
+  { cluster, flags, interactive, note }: QueueContext,
+  names: readonly string[],
+): Promise<void> {
+  if (!interactive || names.length === 0) return;
+  for (const { problem, advice } of await checkDeletion(cluster.api, flags.vhost, names))
+    note(`Warning: ${visible(problem)}.\n${advice}`);
 }
 
 /** `purge_queue --pattern`. */

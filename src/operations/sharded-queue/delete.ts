@@ -7,6 +7,7 @@ import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
+import { checkDeletion } from '../../queues/missing-replicas.js';
 import { hashExchangeType } from '../../queues/shards.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
@@ -80,6 +81,15 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
           'messages',
           shards.flatMap((shard) => checkContent(shard, mayLose)),
           'every shard is empty',
+        ),
+        ...toVerdicts(
+          'replicas',
+          await checkDeletion(
+            api,
+            wanted.vhost,
+            shards.map(({ name }) => name),
+          ),
+          '',
         ),
         ...toVerdicts('bindings', bindings, 'no other object is bound to it'),
         ...toVerdicts('references', references, 'no object uses it as a dead-letter or alternate exchange'),
