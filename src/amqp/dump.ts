@@ -75,7 +75,16 @@ export class Dump {
     const file = path === undefined ? undefined : await DumpFile.create(path);
     let isComplete = false;
     try {
-      const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (dump-messages)', warn: note });
+      // Only a node with a replica can read a stream.
+      const nodes = this.#type === 'stream' ? definition.online : undefined;
+      const session = await openAmqp(cluster, {
+        vhost,
+        url,
+        nodes,
+        signal,
+        name: 'rabbitctl (dump-messages)',
+        warn: note,
+      });
       const reader = new QueueReader(session, queue, signal, guard);
       let isClosed: boolean;
       try {

@@ -13,6 +13,8 @@ import { AmqpSession, type SessionOptions } from './session.js';
 export interface AmqpOptions extends SessionOptions {
   /** `amqp://HOST:PORT` or `amqps://HOST:PORT`, from --amqp-url. By default, the node that answers HTTP. */
   readonly url?: string | undefined;
+  /** The nodes that can serve the connection, if not all can. */
+  readonly nodes?: readonly string[] | undefined;
 }
 
 const addressHint = 'Give the address of the AMQP listener with --amqp-url, or connect through SSH with --tunnel.';
@@ -23,12 +25,16 @@ const addressHint = 'Give the address of the AMQP listener with --amqp-url, or c
  */
 export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<AmqpSession> {
   const overview = await getOverview(cluster.api, ['node', 'cluster_name']);
-  const settings = await (await cluster.answering()).apiSettings?.();
+  const { url, nodes = [] } = options;
+  const stays = url !== undefined || nodes.length === 0 || nodes.includes(overview.node ?? '');
+  const [other] = stays ? [] : await cluster.named(nodes.slice(0, 1));
+  if (other) options.warn(`${overview.node} has no running replica: using ${other.name} instead`);
+  const settings = await (other ?? (await cluster.answering())).apiSettings?.();
   if (settings === undefined) throw new Defect(`${cluster.name} has no connection settings`);
   const endpoint =
-    options.url === undefined
-      ? chooseEndpoint(settings, overview.node, await getListeners(cluster.api))
-      : parseAmqpUrl(options.url);
+    url === undefined
+      ? chooseEndpoint(settings, other?.name ?? overview.node, await getListeners(cluster.api))
+      : parseAmqpUrl(url);
   // RabbitMQ takes a token as the password, and ignores the user name.
   const login = { username: settings.username, password: await (settings.token ?? settings.password)() };
   const socket = await connect(endpoint, settings, options.signal);

@@ -1,6 +1,6 @@
 import { printJson } from '../api/json.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
+import { asRecord, expectList } from '../api/shapes.js';
 import type { Clock } from '../clock.js';
 import { CliError, NotFound } from '../errors.js';
 import { BackgroundRequest } from './background-requests.js';
@@ -92,15 +92,23 @@ async function fetchDetails(
   { kind, vhost, name }: Subject,
   options: RequestOptions,
 ): Promise<readonly Detail[]> {
-  const withTotals = { ...options, query: { enable_queue_totals: true } };
-  if (kind === 'queue')
-    return queueDetails(asRecord(await api.request('GET', path`queues/${vhost}/${name}`, withTotals)));
+  if (kind === 'queue') return queueDetails(await fetchQueue(api, vhost, name, options));
   if (kind === 'channel') return channelDetails(asRecord(await api.request('GET', path`channels/${name}`, options)));
   const connection = asRecord(await api.request('GET', path`connections/${name}`, options));
   const channels = numberOf(connection.channels)
     ? await api.request('GET', path`connections/${name}/channels`, options)
     : [];
   return connectionDetails(connection, channels);
+}
+
+/** Without statistics, only the leader's node counts a single quorum queue. The list asks that node. */
+async function fetchQueue(api: ManagementApi, vhost: string, name: string, options: RequestOptions): Promise<Fields> {
+  const totals = { enable_queue_totals: true };
+  const queue = asRecord(await api.request('GET', path`queues/${vhost}/${name}`, { ...options, query: totals }));
+  if (queue.type !== 'quorum' || queue.messages !== 0 || 'messages_details' in queue) return queue;
+  const query = { ...totals, disable_stats: true, columns: 'name,messages,messages_ready,messages_unacknowledged' };
+  const listed = expectList<Fields>(api, await api.request('GET', path`queues/${vhost}`, { ...options, query }));
+  return { ...queue, messages: undefined, ...listed.find((one) => one.name === name) };
 }
 
 /** The details that a recording has. */
