@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
+import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { type OriginFacts, originOf, routerOf } from '../../src/operations/move-messages/origins.js';
 import type { QueueFacts } from '../../src/queues/rules/queue-facts.js';
 import { seeded } from '../properties.js';
@@ -52,6 +53,11 @@ describe('a dead letter', () => {
       routingKey: 'paid',
     });
     expect(find(died({ queue: 'orders' }))).toMatchObject({ reason: 'unknown', routingKey: 'dead' });
+  });
+
+  it('returns to its own queue if it expired in the holding queue of a migration', () => {
+    expect(find(died(expired(temporaryName('orders', 'holding'))))).toMatchObject({ queue: 'orders' });
+    expect(find(died(expired(temporaryName('gone', 'holding'))))).toHaveProperty('cause');
   });
 
   it('gets its expiration back only where it would hold up others', () => {

@@ -5,9 +5,11 @@ import type { Headers, Message } from '../../amqp/message.js';
 import { asRecord } from '../../api/shapes.js';
 import { type CurrentUser, getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
 import type { QueuesByName } from '../../queues/rules/queue-facts.js';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { temporaryName } from '../migrate-queues/plan/record.js';
 import { unfitness } from './checks.js';
 import type { MoveOptions } from './options.js';
 
@@ -85,9 +87,10 @@ export function routerOf(routes: Routes): OriginFacts['reached'] {
 function namedOrigin(message: Message, facts: OriginFacts): Origin | Stay {
   const { headers = {} } = message.properties;
   const deaths = Array.isArray(headers['x-death']) ? headers['x-death'].map(asRecord) : [];
-  const { queue, reason, exchange, 'routing-keys': keys, 'original-expiration': expiration } = deaths[0] ?? {};
-  if (typeof queue !== 'string')
+  const { queue: diedIn, reason, exchange, 'routing-keys': keys, 'original-expiration': expiration } = deaths[0] ?? {};
+  if (typeof diedIn !== 'string')
     return frameworkOrigin(message, facts) ?? { cause: 'no x-death or framework header names an origin' };
+  const queue = ownerOf(diedIn, facts.queues);
   const death = {
     queue,
     reason: typeof reason === 'string' ? reason : 'unknown',
@@ -113,6 +116,16 @@ function namedOrigin(message: Message, facts: OriginFacts): Origin | Stay {
     cause: `queue ${queue} may be a wait queue, and would not pass them on`,
     to: next.length === 1 ? next[0] : undefined,
   };
+}
+
+const holdingOwners = new WeakMap<QueuesByName, ReadonlyMap<string, string>>();
+
+/** A message that expired while a migration held it names the holding queue instead of its own. */
+function ownerOf(name: string, queues: QueuesByName): string {
+  if (!name.startsWith(temporaryPrefix)) return name;
+  if (!holdingOwners.has(queues))
+    holdingOwners.set(queues, new Map([...queues.keys()].map((queue) => [temporaryName(queue, 'holding'), queue])));
+  return holdingOwners.get(queues)?.get(name) ?? name;
 }
 
 function frameworkOrigin(
