@@ -57,6 +57,18 @@ describe('the plan', () => {
     ]);
   });
 
+  it.each([
+    ['4.2.5', 1],
+    ['4.3.6', 0],
+  ])('on %s, has %i warning if only the node of a classic target can run the shovels', async (version, warnings) => {
+    const { verdicts } = await planned((scene) => {
+      [scene.version, scene.dead.type, scene.orders.node] = [version, 'quorum', 'rabbit@mq1'];
+      scene.answers.nodes = [...(scene.answers.nodes as object[]), { name: 'rabbit@mq2', running: false }];
+      Object.assign(scene.cluster, { answering: async () => ({ name: 'rabbit@mq1' }) });
+    }, 100);
+    expect(verdicts.filter(({ message }) => message.includes('on the node of queue orders'))).toHaveLength(warnings);
+  });
+
   it('blocks without permissions, without the plugin, and a classic target in a cluster before 3.12', async () => {
     const blockers = async (change: (scene: MoveScene) => unknown) =>
       (await planned(change)).verdicts.filter(({ level }) => level === 'blocker').map(({ check }) => check);
@@ -143,6 +155,20 @@ describe('a run', () => {
     scene.beforeRequest = (request) => request.includes('alarms') && Object.assign(scene.orders, { messages: 0 });
     await expect(run()).rejects.toThrow('queue dead does not become shorter');
     expect(scene.batches).toHaveLength(5);
+  });
+
+  it('stops a waiting shovel as soon as its target is down', async () => {
+    const { scene, run } = await planned();
+    scene.shovel = () => {
+      scene.orders.state = 'down';
+      return false;
+    };
+    let stoppedAt = Number.POSITIVE_INFINITY;
+    scene.beforeRequest = (request) => {
+      if (request.startsWith('DELETE parameters/')) stoppedAt = Math.min(stoppedAt, scene.now);
+    };
+    await expect(run()).rejects.toThrow('queue orders does not answer');
+    expect(stoppedAt).toBeLessThan(10_000);
   });
 
   it('does not believe the 0 of a quorum queue whose node has just started', async () => {

@@ -33,6 +33,7 @@ import { hasSingleConsumer } from './held-messages.js';
 import { moveOptionsOf } from './move-run.js';
 import type { MoveOptions } from './options.js';
 import { planOrigins } from './origin-plan.js';
+import { findShovelApi, refusalsCost } from './shovel-node.js';
 
 /** Counts the messages and checks the queues. Throws API errors, and DataError if the virtual host does not exist. */
 export async function planMove(
@@ -91,6 +92,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
   const bytes = target.refuses && meanBytes ? Math.min(allBytes ?? 0, meanBytes * messages) : allBytes;
   const nodes = await visibleNodes(cluster);
   const { rabbitmq } = await cluster.version();
+  const isExposed = messages > 0 && refusalsCost(source, target, rabbitmq);
   return {
     move: { messages, targets: [{ queue: to, messages }], ...(meanBytes !== undefined && { meanBytes }) },
     details: [
@@ -109,6 +111,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
       ...toVerdicts('expiry', [...checkLifetime(target), ...checkCycle(options, target, rabbitmq)], ''),
       ...toVerdicts('room', checkRoom(options, target, { messages, bytes }), `queue ${to} has room`),
       ...toVerdicts('delivery-limit', messages > 0 ? checkDeliveryLimit(options, source, messages) : [], ''),
+      ...toVerdicts('delivery-limit', isExposed ? await checkShovelNode(cluster, vhost, source, target) : [], ''),
       ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
       ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
       ...toVerdicts('protocols', messages > 0 ? await checkAmqp10Clients(cluster, vhost) : [], ''),
@@ -174,6 +177,18 @@ function checkCycle(options: RunOptions, target: QueueFacts, version: string): r
     return [];
   const problem = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there`;
   return [riskOfLoss(options, problem, 'Move dead letters straight to that queue, or use --to-origin.')];
+}
+
+async function checkShovelNode(
+  cluster: Cluster,
+  vhost: string,
+  source: QueueFacts,
+  target: QueueFacts,
+): Promise<readonly RunFinding[]> {
+  if ((await findShovelApi(cluster, vhost, source, target)) !== undefined) return [];
+  const problem = `the shovels may run on the node of queue ${target.name}. If it fails, the last messages of queue ${source.name} can pass its delivery limit of ${source.deliveryLimit}`;
+  const advice = 'Ask another node with -n, as a user with the tag monitoring, or raise the limit.';
+  return [{ level: 'warning', problem, advice }];
 }
 
 /** A shovel fetches beyond its count, and returns those messages when it ends. A refused batch returns twice more. */

@@ -4,14 +4,15 @@
 import { commandToType } from '../../advice.js';
 import { deleteParameter, getParameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
-import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
 import { openEntrance } from '../../queues/rules/entrance.js';
-import { hasLateRoom } from '../../queues/rules/queue-facts.js';
+import { hasLateRoom, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { reviveShovelSupervisors } from '../../runs/steps/shovel-supervisor.js';
 import { prefetchFor, putShovel } from '../../runs/steps/shovels.js';
 import { alarmText } from './checks.js';
 import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
 import { Pace } from './pace.js';
+import { answers, findShovelApi } from './shovel-node.js';
 
 /** Moves the planned number of messages, or fewer if the source runs empty. Throws TimedOut if a batch does not end. */
 export async function moveWithShovels(run: MoveRun, target: string): Promise<void> {
@@ -32,6 +33,9 @@ async function moveBatches(run: MoveRun, target: string): Promise<void> {
     const doubtful = pace.takeDoubtful(full);
     if (doubtful > 0) await run.recount(0, doubtful);
   };
+  const chooseApi = async () =>
+    (await findShovelApi(run.engine.cluster, vhost, ...(await run.queues(source, target)))) ?? run.api;
+  let shovelApi = await chooseApi();
   // If rejected messages keep the source long, every recount finds that nothing has moved.
   let budget = 2 * run.left;
   while (run.left > 0) {
@@ -42,6 +46,7 @@ async function moveBatches(run: MoveRun, target: string): Promise<void> {
           hint: 'Compare the lengths of both queues. Then resume to send the rest, or abort.',
         },
       );
+    if (shovelApi !== run.api && !(await answers(shovelApi))) shovelApi = await chooseApi();
     const ready = await countReady(run);
     if (ready === 0) return;
     const wanted = Math.min(run.left, ready, prefetchFor(run.planned.meanBytes));
@@ -51,7 +56,7 @@ async function moveBatches(run: MoveRun, target: string): Promise<void> {
     const exchange = await openEntrance(run.api, vhost, target);
     await run.save({ batch: { size, isSound: false }, batches: run.progress.batches + 1 });
     const { name } = shovelOf(run);
-    await putShovel(run.api, { name, from: vhost, to: vhost, source, exchange, prefetch: size, count: size });
+    await putShovel(shovelApi, { name, from: vhost, to: vhost, source, exchange, prefetch: size, count: size });
     const batch = { size, isSound: true };
     await run.save({ batch });
     await endBatch(run, pace, target, batch);
@@ -76,7 +81,7 @@ async function countReady(run: MoveRun): Promise<number> {
 /** Waits for the end of the batch and counts it. After a kill, the shovel completes the batch alone. */
 async function endBatch(run: MoveRun, pace: Pace, target: string, { size, isSound }: Batch): Promise<void> {
   const startedAt = run.engine.clock.now();
-  const end = await awaitShovel(run);
+  const end = await awaitShovel(run, target);
   if (end !== 'complete') {
     await run.save({ batch: { size, isSound: false } });
     await stopShovel(run);
@@ -96,7 +101,10 @@ async function endBatch(run: MoveRun, pace: Pace, target: string, { size, isSoun
 }
 
 /** A shovel waits for its full count, even if other consumers have emptied the source. */
-async function awaitShovel(run: MoveRun): Promise<'complete' | 'source empty' | 'stalled'> {
+async function awaitShovel(
+  run: MoveRun,
+  target: string,
+): Promise<'complete' | 'target down' | 'source empty' | 'stalled'> {
   const { clock, signal } = run.engine;
   const startedAt = clock.now();
   for (let pause = 50; ; pause = Math.min(1000, pause * 1.3)) {
@@ -111,6 +119,9 @@ async function awaitShovel(run: MoveRun): Promise<'complete' | 'source empty' | 
     if (pause < 1000) continue;
     const [source] = await run.queues(run.options.source);
     if (source.counts.messages === 0) return 'source empty';
+    // The shovel would spend the rest of its count on the next few messages.
+    const targets = await readQueueFacts(run.engine.cluster, run.options.vhost, [target]).catch(asUnknown);
+    if (targets?.get(target)?.counts === undefined) return 'target down';
     if (clock.now() - Math.max(startedAt, run.faultAt) >= run.timeout * 1000) return 'stalled';
   }
 }
