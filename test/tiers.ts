@@ -39,6 +39,7 @@ export const sweepFiles = [
   'hosts/abort-advice.test.ts',
   'hosts/advice/',
   'hosts/ansible.test.ts',
+  'hosts/any-node.test.ts',
   'hosts/awkward-names.test.ts',
   'hosts/boot-definitions.test.ts',
   'hosts/booting.test.ts',

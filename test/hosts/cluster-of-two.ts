@@ -26,3 +26,13 @@ export function clusterOfTwo(
     await Promise.all(lastHosts(lab()).map((host) => host.reset()));
   });
 }
+
+/** Adds hooks that join the second host to the first for a block, so that its scene finds a `peerOf` the first. */
+export function withPeer(lab: () => Lab): void {
+  const pair = () => lab().hosts.slice(0, 2);
+  beforeAll(async () => {
+    const [first, second] = pair();
+    if (first && second) await ensureCluster(first, second);
+  });
+  afterAll(() => Promise.all(pair().map((host) => host.reset())));
+}

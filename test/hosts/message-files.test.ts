@@ -5,6 +5,7 @@ import { installMissing } from '../lab/debian-packages.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { withPeer } from './cluster-of-two.js';
 import { linesOf, MessageScene, upTo } from './message-files/scene.js';
 
 withLab('trixie', 'dump-messages and load-messages', (lab) => {
@@ -22,9 +23,10 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
     return ran.stderr;
   };
 
+  withPeer(lab);
   beforeAll(async () => {
     await installMissing(['python3-pika', 'jq'], () => {});
-    scene = await new MessageScene(lab()).open();
+    scene = await new MessageScene(lab(), lab().hosts[1]).open();
     version = await rabbitVersionAt(scene.host.address);
     await scene.declare('bystander', 'classic');
   });

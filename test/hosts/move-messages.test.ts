@@ -5,6 +5,7 @@ import { AmqpSession } from '../../src/amqp/session.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
+import { withPeer } from './cluster-of-two.js';
 import { bodyOf, moveScene, range, vhost } from './move-scene.js';
 
 const typed = (type: string, value: unknown) => ({ '!': type, value });
@@ -27,6 +28,8 @@ const diedIn = (queue: string) => ({ headers: { 'x-death': [{ ...death, queue, '
 
 for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['trixie'])
   withLab(suite, 'move-messages', (lab) => {
+    // The sweeps crash the only node.
+    if (!runsTier('all')) withPeer(lab);
     const scene = moveScene(lab);
     const { bench, declare, fill, run, count, awaitCount, ids } = scene;
     afterEach(async () => {

@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 import { pluginBench } from './plugin-bench.js';
+import { peerOf } from './states.js';
 
 export const vhost = 'moves';
 type Table = Readonly<Record<string, unknown>>;
@@ -16,7 +17,8 @@ export function moveScene(lab: () => Lab) {
   let channel: ConfirmChannel;
   const reconnect = async () => {
     const { username, password } = lab();
-    connection = await connect({ hostname: bench.host.address, username, password, vhost });
+    const { address } = await peerOf(lab(), bench.host);
+    connection = await connect({ hostname: address, username, password, vhost });
     connection.on('error', () => {});
     channel = await connection.createConfirmChannel();
   };

@@ -32,9 +32,9 @@ export function pluginBench(lab: () => Lab, plugins: () => readonly string[], vh
   beforeAll(async () => {
     bench.host = lab().host(`${lab().prefix}1`);
     bench.ask = asAdministrator(lab(), bench.host);
-    bench.operator = new Operator(lab(), { hosts: [bench.host] });
     const names = (await nodes()).map(({ name }) => name);
     bench.members = lab().hosts.filter(({ node }) => names.includes(node));
+    bench.operator = new Operator(lab(), { hosts: bench.members });
     await change('enable');
     for (const vhost of vhosts) await bench.ask('PUT', `vhosts/${vhost}`, {});
     await until('the nodes to report their plugins', async () =>

@@ -2,6 +2,7 @@ import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import type { Finished } from '../lab/child-process.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
+import { Grid } from '../watch/screen.js';
 
 /** Collects the output and exit code of a child process. */
 export class Watched {
@@ -46,4 +47,11 @@ export async function untilRunning(host: LabHost, words: string): Promise<void> 
 export async function untilGone(host: LabHost, words: string): Promise<void> {
   const gone = async () => (await runningOn(host, words)).length === 0;
   await until(`${words} to end on ${host.name}`, gone);
+}
+
+/** What the terminal of `Operator.onTerminal` shows now. */
+export function screenOf({ stdout }: Watched): string {
+  const grid = new Grid(100, 40);
+  grid.write(stdout.replace(/\x1b\[\?\d+[hl]/g, ''));
+  return grid.text.join('\n');
 }

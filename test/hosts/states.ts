@@ -1,4 +1,5 @@
 import type { Finished } from '../lab/child-process.js';
+import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { membersAt } from '../lab/management.js';
 
@@ -21,6 +22,12 @@ export async function members(host: LabHost): Promise<readonly string[]> {
 
 export async function runningMembers(host: LabHost): Promise<readonly string[]> {
   return (await status(host)).running.toSorted();
+}
+
+/** Another running member of the host's cluster, or else the host. Scenes keep their queues there, away from the node that rabbitctl asks. */
+export async function peerOf({ hosts }: Lab, host: LabHost): Promise<LabHost> {
+  const running = await runningMembers(host);
+  return hosts.find(({ node }) => node !== host.node && running.includes(node)) ?? host;
 }
 
 /** Makes exactly these two hosts a cluster, unless they already are one. */

@@ -3,10 +3,9 @@ import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { Grid } from '../watch/screen.js';
 import { asAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
-import { Watched } from './processes.js';
+import { screenOf, Watched } from './processes.js';
 
 const vhost = 'watch/details';
 
@@ -58,9 +57,3 @@ withLab('trixie', 'watch in detail', (lab) => {
     expect(readFileSync(file, 'utf8')).not.toMatch(/café \(idle\)|billing/);
   });
 });
-
-function screenOf({ stdout }: Watched): string {
-  const grid = new Grid(100, 40);
-  grid.write(stdout.replace(/\x1b\[\?\d+[hl]/g, ''));
-  return grid.text.join('\n');
-}

@@ -19,9 +19,10 @@ export class MessageScene {
   readonly url: string;
   readonly #ask: AsAdministrator;
 
-  constructor(lab: Lab) {
+  /** `asked` is the node that rabbitctl asks, if it is not the one with the queues. */
+  constructor(lab: Lab, asked?: LabHost) {
     this.host = lab.host(`${lab.prefix}1`);
-    this.operator = new Operator(lab, { hosts: [this.host] });
+    this.operator = new Operator(lab, { hosts: [asked ?? this.host] });
     this.#ask = asAdministrator(lab, this.host);
     const login = `${lab.username}:${encodeURIComponent(lab.password)}`;
     this.url = `amqp://${login}@${this.host.address}/${encodeURIComponent(this.vhost)}`;
