@@ -12,6 +12,7 @@ import { membersAt, rabbitVersionAt } from '../../lab/management.js';
 import { until } from '../../lab/until.js';
 import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
 import { Operator } from '../operator.js';
+import { peerOf } from '../states.js';
 
 /** Receives each write as `METHOD path body`, before rabbitctl gets the answer. Returning true kills rabbitctl. */
 export type AfterWrite = (write: string) => boolean | Promise<boolean>;
@@ -105,17 +106,17 @@ export class Scene {
     return { code: (code ?? 137) as number, stdout, output: stdout + stderr };
   }
 
-  async connect(vhost = this.vhost) {
+  async connect(vhost = this.vhost, host = this.host) {
     const connection = await connect(
-      `amqp://${this.app}:${this.#password}@${this.host.address}/${encodeURIComponent(vhost)}`,
+      `amqp://${this.app}:${this.#password}@${host.address}/${encodeURIComponent(vhost)}`,
       { noDelay: true },
     );
     // Pending calls reject too.
     return connection.on('error', () => {});
   }
 
-  async client<T>(work: (channel: ConfirmChannel) => Promise<T>, vhost = this.vhost): Promise<T> {
-    const connection = await this.connect(vhost);
+  async client<T>(work: (channel: ConfirmChannel) => Promise<T>, vhost = this.vhost, host = this.host): Promise<T> {
+    const connection = await this.connect(vhost, host);
     const channel = await connection.createConfirmChannel();
     const result = await work(channel);
     await channel.waitForConfirms();
@@ -124,15 +125,19 @@ export class Scene {
     return result;
   }
 
-  /** Declares a queue and fills it with the messages `numbers(count)`, padded to `size`. */
-  fill(queue: string, count: number, { args = {}, properties = {}, size = 0 }: Filling = {}): Promise<void> {
-    return this.client(async (channel) => {
-      await channel.assertQueue(queue, { arguments: args });
-      for (const [index, body] of numbers(count).entries()) {
-        channel.sendToQueue(queue, Buffer.from(body.padEnd(size)), { persistent: true, ...properties });
-        if (index % 1000 === 999) await channel.waitForConfirms();
-      }
-    });
+  /** Declares a queue away from the node that rabbitctl asks, and fills it with the messages `numbers(count)`, padded to `size`. */
+  async fill(queue: string, count: number, { args = {}, properties = {}, size = 0 }: Filling = {}): Promise<void> {
+    return this.client(
+      async (channel) => {
+        await channel.assertQueue(queue, { arguments: args });
+        for (const [index, body] of numbers(count).entries()) {
+          channel.sendToQueue(queue, Buffer.from(body.padEnd(size)), { persistent: true, ...properties });
+          if (index % 1000 === 999) await channel.waitForConfirms();
+        }
+      },
+      this.vhost,
+      await peerOf(this.lab, this.host),
+    );
   }
 
   /** Consumes all messages of a queue. */
