@@ -1,13 +1,10 @@
 // What a migration demands of the members before a step that cannot be undone.
 
 import { commandToType } from '../../advice.js';
-import { ApiUnavailable } from '../../api/errors.js';
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { path } from '../../api/management-api.js';
 import { joinNames } from '../../checks/finding.js';
 import { readMemberStates } from '../../cluster/member-states.js';
-import { asUnknown, CheckFailed } from '../../errors.js';
-import { hasKhepri } from '../../versions/khepri.js';
+import { mayRunApart } from '../../cluster/other-sides.js';
+import { CheckFailed } from '../../errors.js';
 import type { MigrationRun } from './migration-run.js';
 
 type Fault = 'split' | 'missing' | 'alarmed';
@@ -68,22 +65,11 @@ export async function awaitMembers(run: MigrationRun, find = findFault): Promise
   await run.wait(ask, { every: 1000 });
 }
 
-/** With Mnesia, a member that runs apart can win when the partition ends, and then undoes all that it has missed. */
+/** Like `findFault`, but passes over the missing members that cannot undo a change. */
 export async function findOtherSide(run: MigrationRun): Promise<MemberFault | undefined> {
   const found = await findFault(run);
   if (found?.fault !== 'missing') return found;
-  const flags = await listFeatureFlags(run.api);
-  if (hasKhepri({ flags })) return undefined;
-  const missing = (await run.engine.cluster.members()).filter(({ name }) => found.nodes.includes(name));
-  const areStopped = await Promise.all(
-    missing.map(({ address }) =>
-      address.request('GET', path`whoami`, { deadline: 5000 }).then(
-        () => false,
-        (error: unknown) => (error instanceof ApiUnavailable ? error.why === 'refused' : asUnknown(error)),
-      ),
-    ),
-  );
-  return areStopped.every(Boolean) ? undefined : found;
+  return (await mayRunApart(run.engine.cluster, found.nodes)).length === 0 ? undefined : found;
 }
 
 /** Keeps a run open while the end of a partition could undo it. Throws CheckFailed. */

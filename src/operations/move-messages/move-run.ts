@@ -49,6 +49,8 @@ export class MoveRun {
   faultAt = Number.NEGATIVE_INFINITY;
   /** ms since 1970, when messages last moved. */
   changedAt = Number.NEGATIVE_INFINITY;
+  /** The members that could be on another side of a partition before this process moved a message. */
+  apartAtStart: readonly string[] | undefined;
   #began = { at: 0, moved: 0 };
   #reportedAt = Number.NEGATIVE_INFINITY;
 

@@ -4,6 +4,7 @@ import { hasLateRoom } from '../../queues/rules/queue-facts.js';
 import { roomIn } from '../../queues/rules/room.js';
 import { alarmText, allowsLoss } from './checks.js';
 import { type CountedQueue, checkHealth, countsPending, type MoveRun } from './move-run.js';
+import { refusePartition } from './partition-guard.js';
 
 /** Each refused batch uses two deliveries of its messages, so these stay within the default delivery limit of 20. */
 const unseenBatches = 5;
@@ -19,7 +20,7 @@ export class Pace {
 
   /**
    * Waits until no alarm is raised and the target takes messages. Returns how many, at most `wanted`. Calls `onFull`
-   * when it finds the target full. Throws TimedOut.
+   * when it finds the target full. Throws TimedOut, and CheckFailed during a partition.
    */
   async awaitRoom(name: string, wanted: number, onFull?: (target: CountedQueue) => Promise<void>): Promise<number> {
     const run = this.#run;
@@ -46,6 +47,7 @@ export class Pace {
     await run.wait(ask).catch((cause: unknown) => {
       throw cause instanceof TimedOut ? new TimedOut(cause.message, { hint, cause }) : cause;
     });
+    await refusePartition(run);
     return room;
   }
 

@@ -8,6 +8,7 @@ import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure
 import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
 import type { MovePlan } from './options.js';
 import { returnToOrigins } from './origin-batches.js';
+import { refusePartition } from './partition-guard.js';
 import { describePausedMove, readPausedMoves } from './paused-moves.js';
 import { planMove } from './plan.js';
 import { reportArrival } from './report.js';
@@ -52,6 +53,7 @@ async function move(run: MoveRun): Promise<ClosingWords> {
     await (to === undefined ? returnToOrigins(run) : moveWithShovels(run, to));
     await run.save({ isComplete: true });
   }
+  await refusePartition(run);
   return reportArrival(run);
 }
 
