@@ -221,3 +221,22 @@ describe('a run', () => {
     expect(scene.temporary).toEqual([]);
   });
 });
+
+it.each([
+  ['3.13.7', 'may run apart', 1],
+  ['4.3.6', '2500 messages moved', 3],
+])(
+  'on %s, a member that goes silent in the first batch gives "%s" after %i batches',
+  async (version, words, batches) => {
+    const { scene, run } = await planned((one) => Object.assign(one, { version }));
+    scene.shovel = (count) => {
+      scene.answers.nodes = [
+        { name: 'rabbit@mq1', running: true },
+        { name: 'rabbit@mq2', running: false },
+      ];
+      return scene.transfer(count);
+    };
+    expect((await run().catch((error) => error)).message).toContain(words);
+    expect(scene.batches).toHaveLength(batches);
+  },
+);
