@@ -35,7 +35,7 @@ export const changeQuorum: Operation = {
   risky: {
     'move-out/midway': { kill: 'asked 4.2', partition: 'leader 4.3' },
     replace: { kill: ['third 4.2', 'asked 4.3 abort'], partition: 'third 4.3' },
-    'replace/deletion': { kill: 'third 4.2', partition: 'third pause_minority', cut: 'asked 4.2' },
+    'replace/deletion': { kill: ['third 4.2', 'leader 4.2 abort'], partition: ['third pause_minority', 'third 4.3 abort'], cut: 'asked 4.2' },
     'move-in/midway': { kill: 'asked 4.3', partition: 'asked 4.2' },
     'clean-up': { kill: 'leader ignore', partition: 'third 4.2' },
   },
