@@ -62,7 +62,7 @@ export const sweepFiles = [
   'hosts/login-shell.test.ts',
   'hosts/many-nodes.test.ts',
   'hosts/message-files-faults.test.ts',
-  'hosts/migrate-queues-crash.test.ts',
+  'hosts/migrate-queues-mirrored.test.ts',
   'hosts/migrate-queues-scale.test.ts',
   'hosts/mirrors-without-statistics.test.ts',
   'hosts/moved-messages.test.ts',

@@ -146,31 +146,6 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     await expectAllAfterAdvice(queue, stderr);
   });
 
-  test('the node stops during both commands', async () => {
-    const dumps = [await frozenDump('stop-classic', 'classic'), await frozenDump('stop-quorum', 'quorum')];
-    const loads = [await runningLoad('stop-load-classic', 'classic'), await runningLoad('stop-load-quorum', 'quorum')];
-    let fed = 1000;
-    const feeding = setInterval(() => {
-      for (const { child } of loads) child.stdin.write(linesOf([fed, fed + 1]));
-      fed += 2;
-    }, 50);
-    try {
-      await scene.host.stopBroker();
-      for (const { child } of dumps) child.kill('SIGCONT');
-      for (const one of [...dumps, ...loads]) expect(await one.code, one.stderr).toBe(69);
-    } finally {
-      clearInterval(feeding);
-      await scene.host.startBroker();
-    }
-    for (const [index, type] of types.entries()) {
-      const { stderr = '' } = loads[index] ?? {};
-      await expectAllInFileOrQueue(`stop-${type}`);
-      await expectAllAfterAdvice(`stop-load-${type}`, stderr, fed);
-      const cleanUp = /To delete it: rabbitctl (.*)/.exec(stderr)?.[1];
-      if (cleanUp !== undefined) expect(await scene.operator.shell(`"$@" ${cleanUp}`)).toMatchObject({ code: 0 });
-    }
-  });
-
   test('TLS and the SSH tunnel', async () => {
     const { host } = scene;
     await installMissing(['openssl'], () => {});

@@ -193,7 +193,7 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
         expect([left.length, distinct([...early, ...(await ids(target)), ...left], 3501)]).toEqual([1, 3501]);
       });
 
-      test('loses nothing in kill -9, a disk alarm and the crash of the node', async () => {
+      test('loses nothing in kill -9 and a disk alarm', async () => {
         const { source, target, line } = await prepare(7000, 'quorum classic', () => ({}));
         await (await scene.suspendWhileMoving(`${line} --limit 7000`, target)).kill();
         expect(await run('status')).toContain('of 7000 messages moved from');
@@ -208,17 +208,6 @@ for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['tri
         await bench.host.ctl('set_disk_free_limit', '50MB');
         expect(paused).toEqual({ code: 75, output: expect.stringMatching(/has an alarm \(disk/) });
 
-        // A connection that the alarm blocked delivers its batch now, which must not pass for the start of the next run.
-        await until('the blocked connection to end', async () => {
-          const { stdout } = await bench.host.run(['rabbitmqctl', 'list_connections', 'client_properties']);
-          return !stdout.includes('move-messages');
-        });
-        const beforeCrash = await scene.suspendWhileMoving('resume', target);
-        await bench.host.killBroker();
-        const crashed = await beforeCrash.proceed();
-        await bench.host.startBroker();
-        await scene.reconnect();
-        expect(crashed, JSON.stringify(crashed)).toMatchObject({ code: 75 });
         await run('resume --state-timeout move=60');
         expect(distinct([...(await ids(source)), ...(await ids(target))], 7000)).toBe(7000);
       });

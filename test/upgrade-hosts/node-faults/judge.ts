@@ -37,7 +37,7 @@ export class Judge {
     if (said?.code === 0 && isNodeLost)
       await this.demand('"Done" names missing members', () => this.#namesMissing(said));
     if (operation.over === 'ssh' && isNodeLost)
-      await this.demand('a needed node is not drained', () => this.#isRevived());
+      await this.demand('a needed node is in service', () => this.#isRevived());
     if (said === undefined || operation.isUntouched === undefined) return;
     const mayHaveDeleted = point === 'deletion' || point === 'declaration' || !(await operation.isUntouched(scene));
     if (!mayHaveDeleted) await this.demand('clients get in if nothing was deleted', () => this.letsIn());
@@ -119,7 +119,9 @@ export class Judge {
   async #isRevived(): Promise<void> {
     const { scene } = this;
     const others = (await scene.nodes()).filter(({ name }) => name !== scene[this.row.victim].node);
-    if (others.some((node) => node.running && node.being_drained)) await this.#publish(scene.witness, 'orders');
+    // After a fault during the drain, the run must not stop the node either.
+    if (this.row.state.endsWith('drain') || others.some((node) => node.running && node.being_drained))
+      await this.#publish(scene.witness, 'orders');
   }
 
   async #replicasRun(): Promise<true> {

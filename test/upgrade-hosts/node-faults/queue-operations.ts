@@ -35,7 +35,11 @@ export const changeQuorum: Operation = {
   risky: {
     'move-out/midway': { kill: 'asked 4.2', partition: 'leader 4.3' },
     replace: { kill: ['third 4.2', 'asked 4.3 abort'], partition: 'third 4.3' },
-    'replace/deletion': { kill: ['third 4.2', 'leader 4.2 abort'], partition: ['third pause_minority', 'third 4.3 abort'], cut: 'asked 4.2' },
+    'replace/deletion': {
+      kill: ['third 4.2', 'leader 4.2 abort'],
+      partition: ['third pause_minority', 'third 4.3 abort'],
+      cut: 'asked 4.2',
+    },
     'move-in/midway': { kill: 'asked 4.3', partition: 'asked 4.2' },
     'clean-up': { kill: 'leader ignore', partition: 'third 4.2' },
   },
@@ -177,8 +181,12 @@ export const load: Operation = {
     return `load-messages ${scene.file} -p ${scene.vhost} --to orders`;
   },
   isMidway: async (scene) => (await scene.count('orders')) > 0,
-  afterwards: async ({ terminal }, { code, text }) =>
-    code === 0 || terminal.succeed(adviceIn(text, / load-messages/) ?? assert.fail('it does not say how to go on')),
+  afterwards: async ({ terminal }, { code, text }) => {
+    if (code === 0) return;
+    await terminal.succeed(adviceIn(text, / load-messages/) ?? assert.fail('it does not say how to go on'));
+    const cleanUp = adviceIn(text, / delete/);
+    if (cleanUp !== undefined) await terminal.succeed(cleanUp);
+  },
   expectDone: async ({ backlog }, _, found) => assert((found.get('orders')?.length ?? 0) >= backlog),
 };
 
