@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
@@ -45,7 +45,7 @@ export async function runCase(lab: Lab, row: Row): Promise<readonly string[]> {
   const endProxy = strike.request && (await startProxy(scene.asked, terminal.operator.configFile, strike.onRequest));
   terminal.note(row.name);
   await judge.demand('the case reaches its end', () => play(strike, judge));
-  if (judge.problems.length > 0) await terminal.type('rabbitctl health --timeout 10');
+  if (judge.problems.length > 0) await keepEvidence(scene);
   await scene.clients.stop();
   endProxy?.();
   terminal.close();
@@ -88,6 +88,17 @@ async function play(strike: Strike, judge: Judge): Promise<void> {
   await operation.afterwards?.(scene, said);
   await judge.atEnd(said);
   if (judge.problems.length === 0 && !operation.changesHosts) await scene.close();
+}
+
+/** Saves the transcript and the brokers' logs under names that a later try does not overwrite. */
+async function keepEvidence({ terminal, lab }: Scene): Promise<void> {
+  await terminal.type('rabbitctl health --timeout 10');
+  const start = `${terminal.transcript}.failed-${Date.now()}`;
+  copyFileSync(terminal.transcript, start);
+  for (const host of lab.hosts) {
+    const { stdout } = await host.run(['tail', '-n', '5000', `/var/log/rabbitmq/${host.node}.log`]);
+    writeFileSync(`${start}.${host.name}`, stdout);
+  }
 }
 
 const isOver = ({ code }: Said) => code === 0 || code === 76;
