@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { runningMembers } from '../hosts/states.js';
 import type { LabHost } from '../lab/lab-host.js';
+import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../tiers.js';
 import { freshCluster, installedOn, putBack, startsOn, type Versions } from './cluster-of-lab.js';
@@ -93,6 +95,34 @@ withLab('trixie', 'faults in the middle of a run', (lab) => {
       installs: before.installs + 1,
       installed: `install ok installed ${versions.patch1}`,
     });
+    await expectWhole(lab());
+  });
+
+  test.runIf(runsTier('all'))('revives the drained node instead of stopping it if a second node dies', async () => {
+    await behind(hosts.three);
+    const before = await touchesOf(hosts.three);
+    const moment = { event: 'state-done', state: 'drain', host: hosts.three } as const;
+    const ran = await runWithFault(operator, upgrade(), moment, async () => {
+      await hosts.two.killBroker();
+      const gone = async () => !(await runningMembers(hosts.three)).includes(hosts.two.node);
+      await until(`${hosts.three.name} to see that ${hosts.two.name} is down`, gone);
+    });
+    const ended = ran.events.at(-1);
+    // The run may have asked for the members just before the kill. The guard of the stop then sees it.
+    expect(ended).toMatchObject({
+      outcome: 'paused',
+      reason: expect.stringMatching(/^(verify-drain|stop)$/),
+      message: expect.stringContaining(hosts.two.node),
+      hint: expect.stringContaining('back in service'),
+    });
+    // A paused run keeps the package on hold, so the package status is not compared.
+    const { starts, installs } = before;
+    expect(await touchesOf(hosts.three)).toMatchObject({ starts, installs });
+    await expectServing(lab(), hosts.three);
+
+    await hosts.two.startBroker();
+    expectDone(await operator.run('rolling-upgrade', 'resume', '--yes'));
+    expect(await touchesOf(hosts.three)).toMatchObject({ starts: before.starts + 1, installs: before.installs + 1 });
     await expectWhole(lab());
   });
 
