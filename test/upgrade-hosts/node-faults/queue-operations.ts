@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { until } from '../../lab/until.js';
 import type { Operation } from './operation.js';
 import type { Scene } from './scene.js';
@@ -167,7 +167,8 @@ export const dump: Operation = {
     return `dump-messages orders -p ${scene.vhost} --remove --file ${scene.file}`;
   },
   isMidway: hasShrunk,
-  elsewhere: async ({ file }) => numbersIn(file),
+  // A dump that fails before its first message leaves no file.
+  elsewhere: async ({ file }) => (existsSync(file) ? numbersIn(file) : []),
   expectDone: async ({ file, backlog }) => assert.equal(new Set(numbersIn(file)).size, backlog),
 };
 

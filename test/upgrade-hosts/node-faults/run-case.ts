@@ -155,5 +155,8 @@ async function mendPartition(scene: Scene): Promise<void> {
   const { text } = await scene.terminal.type('rabbitctl health');
   const repair = adviceIn(text, repairs) ?? assert.fail('health advises nothing against the partition');
   const said = await scene.terminal.type(repair);
-  if (said.code !== 0) await scene.terminal.succeed(adviceIn(said.text, / repair-node/) ?? repair);
+  if (said.code === 0) return;
+  // The blocker lists what the smaller side loses, and names the option that accepts it.
+  assert(said.text.includes('--allow-lost-changes'), `${repair} fails: ${said.lastWords.slice(-300)}`);
+  await scene.terminal.succeed(`${repair} --allow-lost-changes`);
 }
