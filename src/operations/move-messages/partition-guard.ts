@@ -1,25 +1,20 @@
 import { joinNames } from '../../checks/finding.js';
-import { readMemberView } from '../../cluster/member-states.js';
-import { mayRunApart } from '../../cluster/other-sides.js';
-import { CheckFailed, NotPermitted } from '../../errors.js';
+import { readOtherSides } from '../../cluster/other-sides.js';
+import { CheckFailed } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { allowsLoss } from './checks.js';
 import type { MoveRun } from './move-run.js';
 
 /**
  * Throws CheckFailed if the end of a partition could undo the move. Each side of Mnesia has its own copy of a mirrored
- * queue, and a member that has seen the lock would bring it back. A user without the tag monitoring sees no members.
+ * queue, and a member that has seen the lock would bring it back.
  */
 export async function refusePartition(run: MoveRun): Promise<void> {
   const { cluster, plan, signal } = run.engine;
   if (allowsLoss(plan.options)) return;
   let apart: readonly string[] = [];
   await run.wait(async () => {
-    const view = await readMemberView(run.api, { signal }).catch((error: unknown) =>
-      error instanceof NotPermitted ? { missing: [], split: [] } : Promise.reject(error),
-    );
-    if (view === undefined) return 'the cluster does not tell which members run';
-    apart = [...new Set([...(view.split ?? []), ...(await mayRunApart(cluster, view.missing))])];
+    apart = await readOtherSides(cluster, signal);
     return true;
   });
   run.apartAtStart ??= apart;

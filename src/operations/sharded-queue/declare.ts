@@ -16,6 +16,7 @@ import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { withShardProgress } from './progress.js';
+import { runShardState } from './shard-state.js';
 import {
   awaitEmptyShards,
   createBindings,
@@ -79,7 +80,7 @@ export const declareShardedQueue: ClusterProcedure<ShardingPlan> = {
   },
   async run(engine) {
     for (const [state, perform] of steps)
-      await runClusterState(engine, state, (timeout) => withShardProgress(engine, state, timeout, perform));
+      await runShardState(engine, state, (timeout) => withShardProgress(engine, state, timeout, perform));
     await warnOfMisplacedShards(engine);
     return undefined;
   },

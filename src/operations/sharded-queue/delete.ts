@@ -9,10 +9,11 @@ import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { checkDeletion } from '../../queues/missing-replicas.js';
 import { hashExchangeType } from '../../queues/shards.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
+import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { type Progress, withShardProgress } from './progress.js';
+import { runShardState } from './shard-state.js';
 import {
   awaitEmptyShards,
   contentOf,
@@ -98,7 +99,7 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
   },
   async run(engine) {
     for (const [state, perform] of steps)
-      await runClusterState(engine, state, (timeout) =>
+      await runShardState(engine, state, (timeout) =>
         state === 'await-empty-shards' ? perform(engine, timeout) : withShardProgress(engine, state, timeout, perform),
       );
     return undefined;
