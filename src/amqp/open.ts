@@ -99,7 +99,7 @@ async function connect(endpoint: Endpoint, settings: ApiSettings, signal: AbortS
   } catch (cause) {
     if (!(cause instanceof ApiUnavailable)) throw cause;
     // The connector's hints about certificates apply to AMQP too. Its other hints are about HTTP.
-    const hint = cause.why === 'tls' && cause.hint !== undefined && !/HTTP/.test(cause.hint) ? cause.hint : addressHint;
+    const hint = cause.why === 'tls' && cause.hint !== undefined ? cause.hint : addressHint;
     const problem = cause.why === 'not-management' ? `another service answers at ${endpoint.origin}` : cause.message;
     throw new Unavailable(`no AMQP connection: ${problem}`, { hint, cause });
   }

@@ -27,10 +27,13 @@ export type UnavailableReason =
 
 export class ApiUnavailable extends Unavailable {
   readonly why: UnavailableReason;
+  /** The HTTP status, if an answer came. */
+  readonly status: number | undefined;
 
-  constructor(why: UnavailableReason, message: string, facts: ErrorFacts & { readonly reached: boolean }) {
+  constructor(why: UnavailableReason, message: string, facts: ErrorFacts & { reached: boolean; status?: number }) {
     super(message, facts);
     this.why = why;
+    this.status = facts.status;
   }
 }
 
@@ -49,6 +52,11 @@ export class LoginRefused extends NotPermitted {
     super(message, facts);
     this.credentialsGiven = facts.credentialsGiven;
   }
+}
+
+/** The user may log in only from the node's own machine. */
+export class LoopbackOnly extends LoginRefused {
+  override readonly name = 'LoginRefused';
 }
 
 /** The token provider is temporarily unavailable, so no node can be queried. */

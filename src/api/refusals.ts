@@ -142,7 +142,7 @@ export async function explainUnencodableError<T>(
   try {
     return await request;
   } catch (cause) {
-    const crashed = cause instanceof ApiUnavailable && cause.why === 'server' && /HTTP 500/.test(cause.message);
+    const crashed = cause instanceof ApiUnavailable && cause.status === 500;
     if (!crashed || names.every((name) => /^[\x00-\x7f]*$/.test(name))) throw cause;
     const reason = await explain();
     if (reason === undefined) throw cause;

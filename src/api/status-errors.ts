@@ -6,6 +6,7 @@ import {
   ApiRefused,
   ApiUnavailable,
   LoginRefused,
+  LoopbackOnly,
   TagNeeded,
   type UnavailableReason,
 } from './errors.js';
@@ -34,7 +35,7 @@ export function explainRefusal(refusal: RefusedRequest): Error {
   const answer = parseErrorBody(refusal.text);
   const reason = extractReason(answer);
   const unavailable = (why: UnavailableReason, message: string, hint?: string) =>
-    new ApiUnavailable(why, message, { reached: true, ...(hint !== undefined && { hint }) });
+    new ApiUnavailable(why, message, { reached: true, status, ...(hint !== undefined && { hint }) });
 
   if (status >= 300 && status < 400) {
     const target = redactLocation(refusal.location);
@@ -186,7 +187,7 @@ function explainUnauthorized(
     });
   }
   if (/localhost/i.test(reason ?? '')) {
-    return new LoginRefused(`${user} may log in to ${where} only from the node’s own machine`, {
+    return new LoopbackOnly(`${user} may log in to ${where} only from the node’s own machine`, {
       credentialsGiven,
       hint: `use another user${usesContainers() ? '' : ', or connect through SSH with --tunnel'}`,
     });

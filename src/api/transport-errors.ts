@@ -140,6 +140,8 @@ export function explainConnectError(error: unknown, endpoint: Endpoint, settings
     return unavailable('unreachable', `no connection to ${where}: ${message}`, 'check the network and the firewall');
   }
   const problem = tlsProblem(error, endpoint, settings);
+  if (problem.assumesHttp && settings.isHttp === false)
+    return new ApiUnavailable('tls', problem.text, { reached: false, cause: error });
   return unavailable('tls', problem.text, problem.hint);
 }
 
@@ -148,7 +150,7 @@ function tlsProblem(
   error: unknown,
   endpoint: Endpoint,
   settings: HttpConnectionSettings,
-): { text: string; hint: string } {
+): { text: string; hint: string; assumesHttp?: true } {
   const { code, message, certificate } = errorDetails(error);
   const where = hostAndPort(endpoint);
   if (code === 'CERT_HAS_EXPIRED') {
@@ -182,7 +184,8 @@ function tlsProblem(
         };
   }
   if (/wrong.version.number|packet.length.too.long|http.request/i.test(`${code} ${message}`)) {
-    return { text: `${where} does not speak TLS`, hint: `if it is plain HTTP: url = "http://${where}"` };
+    const hint = `if it is plain HTTP: url = "http://${where}"`;
+    return { text: `${where} does not speak TLS`, hint, assumesHttp: true };
   }
   if (/protocol.version|unsupported.protocol/i.test(`${code} ${message}`)) {
     return {
@@ -202,7 +205,8 @@ function tlsProblem(
           : `does it accept the client certificate ${settings.cert}?`,
     };
   }
-  return { text: `TLS with ${where} failed: ${message}`, hint: 'is this the HTTPS port of the management plugin?' };
+  const hint = 'is this the HTTPS port of the management plugin?';
+  return { text: `TLS with ${where} failed: ${message}`, hint, assumesHttp: true };
 }
 
 const dnsErrorCodes = new Set(['ENOTFOUND', 'EAI_AGAIN', 'EAI_NODATA', 'EAI_NONAME', 'EAI_FAIL', 'ENODATA']);

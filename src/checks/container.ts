@@ -10,6 +10,7 @@ export interface DeadContainer {
   readonly phase: DeadPhase;
   /** `pod mq-0 is in CrashLoopBackOff …`, with the reason from its log. */
   readonly problem: string;
+  readonly reason?: string | undefined;
   readonly advice: Text;
   /** The errors or last lines of a container that has failed. */
   readonly excerpt?: string;
@@ -44,7 +45,7 @@ export function describeContainer(
     [phase].map(([lead, words]) => (words === undefined ? lead : say`${lead}: ${commandOnEngine(container, words)}`));
   const advice = lines(phase === 'failed' && failure, ...steps);
   const problem = `${containerText(container)} ${text}${reason === undefined ? '' : `: ${reason}`}`;
-  return { phase, problem, advice, ...(excerpt !== '' && { excerpt }) };
+  return { phase, problem, reason, advice, ...(excerpt !== '' && { excerpt }) };
 }
 
 const outOfMemoryAdvice =

@@ -1,4 +1,4 @@
-import { LoginRefused, TagNeeded } from '../api/errors.js';
+import { LoginRefused, LoopbackOnly, TagNeeded } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/flags/input.js';
@@ -48,6 +48,6 @@ export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUse
 
 function authenticationError(username: string, cause: LoginRefused): Error {
   // In this case the broker has not checked the password.
-  if (/only from the node/.test(cause.message)) return new NotOverHttp(cause.message, { cause });
+  if (cause instanceof LoopbackOnly) return new NotOverHttp(cause.message, { cause });
   return new DataError(`failed to authenticate user "${username}": invalid credentials`, { cause });
 }

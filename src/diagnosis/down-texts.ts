@@ -52,6 +52,7 @@ export const cookie = ({ name, machine }: NodeFacts, peers: Names): Incident => 
 export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop }: MachineFacts): Incident => ({
   node: name,
   cause: 'boot-failure',
+  reason,
   evidence: bootLoop ? ['systemd restarts it again and again.'] : [],
   problem: `is down, and its last start failed${reason === undefined ? '' : `: ${reason}`}`,
   advice: say`See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.engine.scheduler ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
@@ -65,8 +66,8 @@ export const staleName = ({ name }: NodeFacts, { problem, advice }: StaleName): 
   advice: lines(advice, startAdvice(name, 'Then start it')),
 });
 
-export function deadContainer({ name }: NodeFacts, { phase, problem, advice }: DeadContainer): Incident {
-  const incident = { node: name, problem: `is down: its ${problem}`, evidence: [], advice };
+export function deadContainer({ name }: NodeFacts, { phase, problem, reason, advice }: DeadContainer): Incident {
+  const incident = { node: name, problem: `is down: its ${problem}`, reason, evidence: [], advice };
   if (phase === 'failed' || phase === 'blocked') return { ...incident, cause: 'boot-failure' };
   if (phase === 'starting') return { ...incident, cause: 'starting' };
   // `health` keeps its own message for a stopped node.
@@ -84,6 +85,7 @@ export function damagedData(
   const incident = {
     node: name,
     cause: 'damaged-data',
+    reason,
     problem: `cannot boot, because the Raft data of its ${owner} is damaged${reason === undefined ? '' : `: ${reason}`}`,
     evidence: [
       `The data is in ${directory}/${damaged}.`,

@@ -33,6 +33,8 @@ export type Remedy = 'start' | 'restart' | 'rejoin' | 'rebuild-all' | 'rebuild-d
 export interface Incident extends Omit<Finding<string>, 'level'> {
   readonly node: string;
   readonly cause: Cause;
+  /** Why its last boot failed, as in `FailedBoot`. */
+  readonly reason?: string | undefined;
   /** The facts behind the problem, a sentence each. */
   readonly evidence: readonly string[];
   readonly advice: Text;

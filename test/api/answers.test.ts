@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { AccessRefused, ApiRefused, ApiUnavailable, LoginRefused } from '../../src/api/errors.js';
+import { AccessRefused, ApiRefused, ApiUnavailable, LoginRefused, LoopbackOnly } from '../../src/api/errors.js';
 import { path } from '../../src/api/management-api.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../src/errors.js';
 import { api, failure, serve } from './servers.js';
@@ -88,7 +88,7 @@ describe('answers', () => {
       hint: expect.stringMatching(/only from the node’s own machine.*--username.*--password-file/),
     });
     const given = await refused(401, fromFar, { username: 'guest' });
-    expect(given.error).toBeInstanceOf(LoginRefused);
+    expect(given.error).toBeInstanceOf(LoopbackOnly);
     expect(given.error.message).toContain('user "guest" may log in to');
     const wrong = await refused(401, { error: 'not_authorized', reason: 'Login failed' }, { credentialsGiven: false });
     expect(wrong.error).toMatchObject({ credentialsGiven: false });
@@ -154,7 +154,7 @@ describe('answers', () => {
   test('500 with and without a reason', async () => {
     const { error } = await refused(500, { error: 'Internal Server Error', reason: 'boom' });
     expect(error).toBeInstanceOf(Unavailable);
-    expect(error).toMatchObject({ why: 'server', reached: true, exitCode: 69 });
+    expect(error).toMatchObject({ why: 'server', status: 500, reached: true, exitCode: 69 });
     expect(error.message).toContain('HTTP 500, boom');
     expect((await refused(502, page)).error.message).toContain('HTTP 502');
     expect((await refused(500, '')).error.message).toMatch(/HTTP 500$/);

@@ -12,7 +12,7 @@ import publishMessage from '../../src/commands/publish_message.js';
 import { NotFound, NotPermitted, UsageError } from '../../src/errors.js';
 import { requests, rowsOf, runCommand } from './fakes.js';
 
-const crash = new ApiUnavailable('server', 'mq1 failed to answer: HTTP 500', { reached: true });
+const crash = new ApiUnavailable('server', 'mq1 failed to answer: HTTP 500', { reached: true, status: 500 });
 
 describe('a refusal that the server cannot encode because of a non-ASCII name', () => {
   const flags = { durable: true };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { LoginRefused, TagNeeded } from '../../src/api/errors.js';
+import { LoginRefused, LoopbackOnly, TagNeeded } from '../../src/api/errors.js';
 import { jsonText } from '../../src/cli/flags/input.js';
 import addUser from '../../src/commands/add_user.js';
 import addVhost from '../../src/commands/add_vhost.js';
@@ -161,7 +161,8 @@ describe('authorisation failures are 401 in two spellings', () => {
   });
 
   it('uses the node tool for a loopback-only user, or a user name with a colon', async () => {
-    expect((await login(refused('may log in only from the node’s own machine'))).error).toBeInstanceOf(NotOverHttp);
+    const fromFar = new LoopbackOnly('refused', { credentialsGiven: true });
+    expect((await login(fromFar)).error).toBeInstanceOf(NotOverHttp);
     expect((await login(undefined, 'a:b')).error).toBeInstanceOf(NotOverHttp);
   });
 });

@@ -82,7 +82,7 @@ const gate = beforeAside('gate', async (context: NodeContext<RepairPlan>) => {
   if (remedy === 'restart' && now?.cause === 'stopped') return;
   // A stop in the middle of a boot can push the damage out of the end of the log, or fail it with `terminating`.
   if (cause === 'damaged-data' && now?.cause === 'stopped') return;
-  if (cause === 'damaged-data' && now?.problem.endsWith(': terminating') && (await isStoppedByRun(context))) return;
+  if (cause === 'damaged-data' && now?.reason === 'terminating' && (await isStoppedByRun(context))) return;
   // An abort would forget the replicas that an earlier attempt has removed.
   if (cause === 'damaged-data' && now?.cause === cause && now.remedy === undefined)
     throw new Paused('gate', 'the other members have no majority', { hint: 'Start them, then resume.' });

@@ -14,7 +14,7 @@ import {
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { awaitCatchup, awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { hookAfter } from '../../runs/rolling/procedure.js';
-import { awaitBoot, CameBackEmpty, proveDown, start } from '../../runs/rolling/stop-and-start.js';
+import { awaitBoot, CameBackEmpty, proveDown, StartFailed, start } from '../../runs/rolling/stop-and-start.js';
 import { parseSections } from '../../runs/trial/broker-setup.js';
 import { strictHider } from '../../runs/trial/config-files.js';
 import { script } from '../../ssh/script.js';
@@ -94,8 +94,8 @@ async function returnToService(context: NodeContext, failure: CliError): Promise
   if (!(await readRecord(engine, member)).isSaved) return failure;
   const hide = await settingsHider(context);
   const message = `${member.name} fails with the new ${plan.settings?.path}: ${hide(failure.message)}`;
-  // The advice of these errors is about a node that stays down.
-  const log = failure instanceof CameBackEmpty ? [] : (failure.hint?.split('\n').slice(0, -1) ?? []);
+  // The hint of the failure is left out, because it is about a node that stays down.
+  const log = failure instanceof StartFailed ? failure.excerpt.split('\n') : [];
   const errors = log.filter((line) => !/\[(debug|info|notice)\]/.test(line));
   const result = (lines: string, isBack: boolean) =>
     new SettingsFailed(message, member.name, [...errors.map(hide), lines].filter(Boolean).join('\n'), isBack);

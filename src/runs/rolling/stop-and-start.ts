@@ -5,7 +5,7 @@ import { readLogTail } from '../../checks/machine-inspection.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import { hasBooted } from '../../cluster/booted.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { asUnknown, CheckFailed, CliError, NotPermitted, Unavailable } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, type ErrorFacts, NotPermitted, Unavailable } from '../../errors.js';
 import { slowBootWarning } from '../../machines/broker/boot-time.js';
 import { type BrokerProbe, brokerUnit, uncleanStop } from '../../machines/broker/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
@@ -184,9 +184,10 @@ async function handleFailedStart(context: NodeContext, error: CheckFailed): Prom
   const data = engine.spec.upgradesPackages
     ? ` The new version may have changed its data${copy === undefined ? '' : `; a copy of the old data is in ${copy}`}.`
     : '';
-  return new CheckFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
+  return new StartFailed(`the broker of ${member.name} failed to start${reason === undefined ? '' : `: ${reason}`}`, {
     node: member.name,
     cause: error,
+    excerpt: excerpt.trimStart(),
     hint: `${excerpt}\nIt is stopped now.${data}`.trim(),
   });
 }
@@ -203,6 +204,17 @@ async function startsAfterReboot(context: NodeContext): Promise<boolean> {
   };
   await context.wait(settled, { every: 1000, helps: (error) => error instanceof Unavailable });
   return service === 'active';
+}
+
+export class StartFailed extends CheckFailed {
+  override readonly name = 'CheckFailed';
+  /** Lines from the log of that boot. */
+  readonly excerpt: string;
+
+  constructor(message: string, facts: ErrorFacts & { readonly excerpt: string }) {
+    super(message, facts);
+    this.excerpt = facts.excerpt;
+  }
 }
 
 /** The run has stopped a node again that it had started. */
