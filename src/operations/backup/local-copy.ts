@@ -2,11 +2,12 @@ import { posix } from 'node:path';
 import { CheckFailed, DataError } from '../../errors.js';
 import { runAsKeeper, withBrokerPaths, wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { megabytes } from '../../quantities.js';
+import { dataFile } from '../../runs/backup-files/backup-directory.js';
 import { readDataPlaces } from '../../runs/backup-files/data-places.js';
 import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
 import { runCopy } from '../../runs/backup-files/run-copy.js';
 import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
-import { assertStillDown, backup, downloadArchive, tarCommand } from '../../runs/rolling/backup-step.js';
+import { type Archive, assertStillDown, backup, downloadArchive, tarCommand } from '../../runs/rolling/backup-step.js';
 import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 
@@ -22,7 +23,9 @@ export const copyData: Step = {
     const obstacle = (await findLackOfRoom(context)) ?? (await writeLocalCopy(context));
     if (obstacle === undefined) return;
     context.note(`it stays down during the download, because ${obstacle}`);
-    await backup.perform(context);
+    await assertStillDown(context);
+    const archive = archiveOf(context);
+    await downloadArchive(context, archive, tarCommand(context, archive, '-czf'), () => assertStillDown(context));
   },
 };
 
@@ -34,7 +37,7 @@ export const download: Step = {
   perform: async (context) => {
     const argv = ['sh', '-c', withBrokerPaths(context.member.name) + sendScript, 'rabbitctl', copyPath(context)];
     try {
-      await downloadArchive(context, argv);
+      await downloadArchive(context, archiveOf(context), argv);
     } catch (error) {
       // A resumed run then stops the node for a new copy.
       if (error instanceof CheckFailed && error.cause instanceof DataError) await dropLocalCopy(context);
@@ -43,6 +46,12 @@ export const download: Step = {
     await dropLocalCopy(context);
   },
 };
+
+/** A backup stores the settings separately. */
+export function archiveOf({ engine, member }: NodeContext): Archive {
+  const { backupDir = '', withSecrets = false } = engine.plan.options;
+  return { file: dataFile(backupDir, member.name), withCookie: withSecrets, withSettings: false, requiresData: true };
+}
 
 /** Whether the machine has a complete copy from this run. Throws CheckFailed and the errors of `runAsKeeper`. */
 export async function hasLocalCopy(context: NodeContext): Promise<boolean> {
@@ -72,7 +81,7 @@ async function writeLocalCopy(context: NodeContext): Promise<string | undefined>
   const toFile = (text: string) =>
     `print_archive() {${text}}${writeScript}write_copy ${quoteWord(copyPath(context))} print_archive "$@"`;
   try {
-    await runCopy(context, tarCommand(context, '-cf', toFile));
+    await runCopy(context, tarCommand(context, archiveOf(context), '-cf', toFile));
   } catch (error) {
     if (!(error instanceof CheckFailed)) throw error;
     await dropLocalCopy(context);

@@ -1,12 +1,10 @@
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { writingFile } from '../../file-error.js';
 import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { makePrivateDirectory } from '../../make-folder.js';
 import { script } from '../../ssh/script.js';
-import { dataFile } from '../backup-files/backup-directory.js';
 import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
 import { byteProgress, runCopy } from '../backup-files/run-copy.js';
 import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';
@@ -33,10 +31,23 @@ export const backup: Step = {
         if (!kept) await dropDataCopy(context);
       });
     }
-    if (wantsArchive(context))
-      await downloadArchive(context, tarCommand(context, '-czf'), () => assertStillDown(context));
+    if (!wantsArchive(context)) return;
+    const { engine, member } = context;
+    const file = join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
+    const archive = { file, withCookie: true, withSettings: true, requiresData: false };
+    await downloadArchive(context, archive, tarCommand(context, archive, '-czf'), () => assertStillDown(context));
   },
 };
+
+/** An archive of a node's data. */
+export interface Archive {
+  /** Its path on this machine. */
+  readonly file: string;
+  readonly withCookie: boolean;
+  readonly withSettings: boolean;
+  /** An archive without RabbitMQ's data is an error. Otherwise it gives a warning. */
+  readonly requiresData: boolean;
+}
 
 /** Throws if the broker runs again. A reboot may start it during the copy, which makes the copy useless. */
 export async function assertStillDown(context: NodeContext, undo = async () => {}): Promise<void> {
@@ -50,23 +61,17 @@ export async function assertStillDown(context: NodeContext, undo = async () => {
 const wantsArchive = ({ engine }: NodeContext): boolean =>
   engine.plan.options.backupDir !== undefined && engine.plan.options.coldBackup;
 
-/** Returns the archive's path. A backup names its files by node, an upgrade by run. */
-const archivePath = ({ member, engine }: NodeContext): string =>
-  engine.plan.options.kind === 'backup'
-    ? dataFile(engine.plan.options.backupDir ?? '', member.name)
-    : join(engine.plan.options.backupDir ?? '', `${engine.run}-${member.name}.tar.gz`);
-
 /**
  * The command that prints the node's archive, compressed or not, and reports its progress as `runCopy` reads it. `wrap`
  * can embed its script in one that sends the archive elsewhere.
  */
 export function tarCommand(
-  { member, plan, engine }: NodeContext,
+  { member, plan }: NodeContext,
+  archive: Archive,
   create: TarMode,
   wrap = (text: string) => text,
 ): readonly string[] {
-  const { options } = engine.plan;
-  const text = options.kind === 'backup' && !options.withSecrets ? excludeCookies + tarScript : tarScript;
+  const text = archive.withCookie ? tarScript : excludeCookies + tarScript;
   const argvOf = (body: string) => [
     'sh',
     '-c',
@@ -74,8 +79,8 @@ export function tarCommand(
     'rabbitctl',
     member.name,
   ];
-  if (plan.dataBase === undefined) return [...argvOf(text), ...tarArguments(options, create)];
-  const extras = options.kind !== 'backup' ? ['cookie', 'settings'] : options.withSecrets ? ['cookie'] : [];
+  if (plan.dataBase === undefined) return [...argvOf(text), ...tarArguments(archive, create)];
+  const extras = [...(archive.withCookie ? ['cookie'] : []), ...(archive.withSettings ? ['settings'] : [])];
   return [...argvOf(customBaseScript), plan.dataBase, create, ...extras];
 }
 
@@ -103,17 +108,17 @@ set -- --transform 's,^[.]/,var/lib/rabbitmq/mnesia/,S' "$create" - "$@"
 ${addMovedParts}exec tar "$@"
 `;
 
-/** Returns the arguments for tar. Excludes rabbitctl's own files. A backup stores the settings separately. */
-function tarArguments({ kind, withSecrets = false }: RunOptions, create: TarMode): readonly string[] {
+/** Returns the arguments for tar. Excludes rabbitctl's own files. */
+function tarArguments({ withCookie, withSettings }: Archive, create: TarMode): readonly string[] {
   const excludeCopies = [
     '--exclude=var/lib/rabbitmq/rabbitctl-*',
     '--exclude=var/lib/rabbitmq/mnesia/rabbitctl-copy-*',
     '--exclude=var/lib/rabbitmq/mnesia/rabbitctl-repair-*',
     '--exclude=var/lib/rabbitmq/.local/state/rabbitctl',
   ];
-  if (kind !== 'backup') return ['-C', '/', ...excludeCopies, create, '-', 'var/lib/rabbitmq', 'etc/rabbitmq'];
-  const cookie = withSecrets ? [] : ['--exclude=.erlang.cookie'];
-  return ['-C', '/', ...excludeCopies, ...cookie, create, '-', 'var/lib/rabbitmq'];
+  const cookie = withCookie ? [] : ['--exclude=.erlang.cookie'];
+  const settings = withSettings ? ['etc/rabbitmq'] : [];
+  return ['-C', '/', ...excludeCopies, ...cookie, create, '-', 'var/lib/rabbitmq', ...settings];
 }
 
 // Adds options after $1 for copies of the cookie, and for the target of a linked one. The broker's data is never excluded.
@@ -143,12 +148,12 @@ ${addMovedParts}exec tar "$@"
  */
 export async function downloadArchive(
   context: NodeContext,
+  { file, requiresData }: Archive,
   argv: readonly string[],
   afterCopy = async () => {},
 ): Promise<void> {
   const { member, engine } = context;
-  const file = archivePath(context);
-  const verify = () => engine.stopwatch.waiting(() => verifyArchive(context, `${file}.unfinished`));
+  const verify = () => engine.stopwatch.waiting(() => verifyArchive(context, `${file}.unfinished`, requiresData));
   await copyTo(file, context, argv).then(afterCopy);
   try {
     await verify();
@@ -162,13 +167,12 @@ export async function downloadArchive(
   context.note(`its data and settings are in ${file}`);
 }
 
-/** Verifies the archive. If the node keeps its data elsewhere, a backup fails, but a rolling operation only warns. */
-async function verifyArchive(context: NodeContext, file: string): Promise<void> {
+async function verifyArchive(context: NodeContext, file: string, requiresData: boolean): Promise<void> {
   const { engine, member, warn } = context;
   const { hasMetadata } = await readData(file, engine.signal, byteProgress(context, 'verified'));
   if (hasMetadata) return;
   const message = `${file} contains no RabbitMQ data: ${member.name} keeps its data outside /var/lib/rabbitmq`;
-  if (engine.plan.options.kind === 'backup') throw new CheckFailed(message, { node: member.name });
+  if (requiresData) throw new CheckFailed(message, { node: member.name });
   warn(message);
 }
 

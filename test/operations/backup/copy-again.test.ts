@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemClock } from '../../../src/clock.js';
+import { archiveOf } from '../../../src/operations/backup/local-copy.js';
 import { dataFile } from '../../../src/runs/backup-files/backup-directory.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
-import { backup } from '../../../src/runs/rolling/backup-step.js';
+import { downloadArchive, tarCommand } from '../../../src/runs/rolling/backup-step.js';
 import type { ExecOptions } from '../../../src/ssh/host.js';
 
 const node = 'rabbit@mq1';
@@ -36,11 +37,10 @@ function copy(damaged: number): Promise<unknown> {
     await onOutput?.('stdout', ++copies <= damaged ? archive.subarray(0, -20) : archive);
     return { code: 0 };
   };
-  const service = { probe: async () => ({ service: 'inactive', processes: 0 }) };
-  return backup.perform({
-    member: { name: node, node: { host: { run } }, service },
+  const context = {
+    member: { name: node, node: { host: { run } } },
     engine: {
-      plan: { options: { kind: 'backup', backupDir: place, coldBackup: true } },
+      plan: { options: { backupDir: place } },
       clock: systemClock,
       signal: new AbortController().signal,
       stopwatch: { waiting: (work: () => unknown) => work() },
@@ -48,10 +48,11 @@ function copy(damaged: number): Promise<unknown> {
     plan: {},
     timeout: 60,
     report: () => {},
-    peers: [],
     note: () => {},
     warn: (line: string) => warnings.push(line),
-  } as unknown as NodeContext);
+  } as unknown as NodeContext;
+  const archive = archiveOf(context);
+  return downloadArchive(context, archive, tarCommand(context, archive, '-czf'));
 }
 
 const archivedEntries = () =>

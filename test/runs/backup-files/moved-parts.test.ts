@@ -33,13 +33,14 @@ const run = ([, , text = '', ...words]: readonly string[]) =>
     },
   );
 
+const onlyData = { file: '', withCookie: false, withSettings: false, requiresData: true };
+
 function backUp() {
   const context = {
     member: { name: node },
     plan: { dataBase: `${place}/base` },
-    engine: { plan: { options: { kind: 'backup' } } },
   };
-  return run(tarCommand(context as unknown as NodeContext, '-czf'));
+  return run(tarCommand(context as unknown as NodeContext, onlyData, '-czf'));
 }
 
 function restore(archive: Buffer, whole = 'whole'): void {
@@ -141,8 +142,8 @@ it('finds a directory in Erlang terms, whatever the layout and the other setting
 it('leaves out the folder of a repair, which holds the old cookie', () => {
   const base = 'var/lib/rabbitmq/mnesia';
   shell(`mkdir -p ${base}/rabbitctl-repair-run; touch ${base}/rabbitctl-repair-run/erlang.cookie ${base}/kept`);
-  const context = { member: { name: node }, plan: {}, engine: { plan: { options: { kind: 'backup' } } } };
-  const argv = tarCommand(context as unknown as NodeContext, '-cf');
+  const context = { member: { name: node }, plan: {} };
+  const argv = tarCommand(context as unknown as NodeContext, onlyData, '-cf');
   const input = execFileSync('tar', argv.slice(argv.indexOf('-C') + 2), { cwd: place });
   expect(execFileSync('tar', ['-t'], { input, encoding: 'utf8' }).match(/kept|cookie/g)).toEqual(['kept']);
 });
