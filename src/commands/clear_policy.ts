@@ -3,6 +3,7 @@ import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { policyWarnings } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearPolicy extends BaseCommand<typeof ClearPolicy> {
@@ -23,11 +24,10 @@ export default class ClearPolicy extends BaseCommand<typeof ClearPolicy> {
 
   async run(): Promise<Result> {
     const { context, cluster, flags, args } = this;
-    const write = () => mapNotFound(deletePolicy(cluster.api, flags.vhost, args.name), noSuchParameter);
-    const load = () => import('../definitions/single-policy.js');
-    if (flags['dry-run']) return (await load()).previewPolicy(context, 'policies');
-    if (context.onTerminal) await (await load()).warningOfDeadLetters(context, undefined, write);
-    else await write();
+    if (flags['dry-run']) return (await import('../definitions/single-policy.js')).previewPolicy(context, 'policies');
+    const warnings = await policyWarnings(context);
+    await mapNotFound(deletePolicy(cluster.api, flags.vhost, args.name), noSuchParameter);
+    for (const line of warnings) context.note(line);
     return nothing;
   }
 }

@@ -1,10 +1,9 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
-import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
+import { explainRefusedPolicy } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
-import { withQuorumQueueHint } from '../queues/mirroring.js';
 
 export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPolicy> {
   static override readonly section = 'policies';
@@ -31,7 +30,7 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
       return dryRunPolicy(this.context, 'operator_policies', policy);
     }
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');
-    await withQuorumQueueHint(withRefusalExitCode(mapNotFound(put, noSuchVhost(flags.vhost))), version);
+    await put.catch(explainRefusedPolicy(flags.vhost, version));
     return nothing;
   }
 }

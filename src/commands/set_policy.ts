@@ -1,10 +1,9 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
-import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
+import { explainRefusedPolicy, policyWarnings } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
-import { withQuorumQueueHint } from '../queues/mirroring.js';
 
 export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
   static override readonly section = 'policies';
@@ -28,12 +27,9 @@ export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
       const { dryRunPolicy } = await import('../definitions/dry-run.js');
       return dryRunPolicy(this.context, 'policies', policy);
     }
-    const write = () => {
-      const put = putPolicy(cluster.api, flags.vhost, args.name, policy);
-      return withQuorumQueueHint(withRefusalExitCode(mapNotFound(put, noSuchVhost(flags.vhost))), version);
-    };
-    if (!this.context.onTerminal) await write();
-    else await (await import('../definitions/single-policy.js')).warningOfDeadLetters(this.context, policy, write);
+    const warnings = await policyWarnings(this.context, policy);
+    await putPolicy(cluster.api, flags.vhost, args.name, policy).catch(explainRefusedPolicy(flags.vhost, version));
+    for (const line of warnings) this.context.note(line);
     return nothing;
   }
 }

@@ -62,21 +62,13 @@ async function changeOf(
   return { vhost, kind, before, after: policy === undefined ? kept : [...kept, { ...policy, vhost, name }] };
 }
 
-/**
- * Sets or clears a policy through `write`, and then warns of the queues that have lost their dead letter exchange.
- * A failed comparison does not keep it from writing.
- */
-export async function warningOfDeadLetters(
-  context: PolicyContext,
-  policy: PolicyDefinition | undefined,
-  write: () => Promise<unknown>,
-): Promise<void> {
+/** Names the queues that lose their dead letter exchange by the change. A failed comparison gives a warning too. */
+export async function deadLetterWarnings(context: PolicyContext, policy?: PolicyDefinition): Promise<string[]> {
   const lines = await deadLetterLines(context, policy).catch(
     (error: unknown) =>
       asUnknown(error) ?? [`Warning: dead letter exchanges were not compared: ${(error as Error).message}`],
   );
-  await write();
-  for (const line of lines) context.note(visible(line));
+  return lines.map((line) => visible(line));
 }
 
 async function deadLetterLines(context: PolicyContext, policy: PolicyDefinition | undefined): Promise<string[]> {

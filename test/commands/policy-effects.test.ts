@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
 import clearPolicy from '../../src/commands/clear_policy.js';
 import setPolicy from '../../src/commands/set_policy.js';
-import { previewPolicy, warningOfDeadLetters } from '../../src/definitions/single-policy.js';
+import { deadLetterWarnings, previewPolicy } from '../../src/definitions/single-policy.js';
 import { TimedOut } from '../../src/errors.js';
 import { type Answers, fakeApi, requests, runCommand } from './fakes.js';
 
@@ -96,12 +96,7 @@ describe('the real command', () => {
     [other, 'new', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': twoRoutes }, 'clear_policy new'],
     [other, 'dead', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': [onlyOrders] }, `0 dead '^orders$'`],
     [other, 'new', { 'GET queues/%2F': new TimedOut('slow') }, 'were not compared: slow'],
-  ])(
-    'on a terminal writes, and then says how to get the dead letter exchange back',
-    async (policy, name, answers, text) => {
-      const context = contextOf(answers, name);
-      await warningOfDeadLetters(context, policy, async () => context.note('written'));
-      expect([context.notes[0], context.notes.at(-1)]).toEqual(['written', expect.stringContaining(text)]);
-    },
-  );
+  ])('says how to get the dead letter exchange back', async (policy, name, answers, text) => {
+    expect((await deadLetterWarnings(contextOf(answers, name), policy)).at(-1)).toContain(text);
+  });
 });
