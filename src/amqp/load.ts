@@ -64,9 +64,9 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
       count: async () => (await countQueue(session, cluster, vhost, limited.queue)).ready,
       sample: () => readReadySample(cluster.api, vhost, limited.name),
     });
-  const way = new WayIn(cluster.api, vhost, (queue) => openForLoad(context, vhost, queue));
+  const wayIn = new WayIn(cluster.api, vhost, (queue) => openForLoad(context, vhost, queue));
   try {
-    return await publishLines(request, { session, way, budget, user, signal });
+    return await publishLines(request, { session, wayIn, budget, user, signal });
   } finally {
     await session.close();
   }
@@ -113,13 +113,13 @@ async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: strin
 
 interface Publishing {
   readonly session: AmqpSession;
-  readonly way: WayIn;
+  readonly wayIn: WayIn;
   readonly budget: LoadBudget | undefined;
   readonly user: CurrentUser;
   readonly signal: AbortSignal;
 }
 
-async function publishLines(request: LoadRequest, { session, way, budget, user, signal }: Publishing) {
+async function publishLines(request: LoadRequest, { session, wayIn, budget, user, signal }: Publishing) {
   const { source, input, fromLine, target } = request;
   const confirms = new Confirms(session, signal, request.timeout);
   // A pipe may stay silent for long.
@@ -134,7 +134,7 @@ async function publishLines(request: LoadRequest, { session, way, budget, user, 
           const message = acceptLine(text, request, user);
           const exchange =
             'queue' in target
-              ? (way.known(target.queue, message) ?? (await way.find(target.queue, message)))
+              ? (wayIn.known(target.queue, message) ?? (await wayIn.find(target.queue, message)))
               : target.exchange;
           if (budget !== undefined && !budget.take(message.body.length)) {
             await confirms.awaitAll();

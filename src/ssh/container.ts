@@ -14,7 +14,7 @@ export interface Container {
   readonly machine: Host;
 }
 
-/** What differs between the engines of `src/containers/engines.ts`. "Words" follow the `cli` of a container. */
+/** What differs between the engines of `src/machines/containers/engines.ts`. "Words" follow the `cli` of a container. */
 export interface ContainerEngine {
   /** Matches the names of its programs. */
   readonly programs: RegExp;

@@ -5,6 +5,7 @@ import { getOverview } from '../../src/api/overview.js';
 import { findObstacles } from '../../src/definitions/import-obstacles.js';
 import { fetchBroker, fetchImportTarget } from '../../src/definitions/import-preview.js';
 import { parseDefinitions } from '../../src/definitions/read-definitions.js';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import { api } from '../api/servers.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -39,6 +40,9 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
         if (name.startsWith(vhost)) await http('DELETE', `${kind}/${name}`);
     }
   });
+
+  const serverHas = async (feature: Parameters<typeof hasFeature>[1]) =>
+    hasFeature(((await http('GET', 'overview')) as { rabbitmq_version: string }).rabbitmq_version, feature);
 
   async function wrongPredictions(cases: readonly Case[], prefix: string): Promise<readonly string[]> {
     const client = api({ url: `http://${host.address}:15672`, password: async () => lab().password });
@@ -161,9 +165,11 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     expect(await wrongPredictions(linkCases, 'link')).toEqual([]);
   });
 
-  test.runIf(runsTier('all')).each([9, 11, 18])('the dry run and the import agree on %i MB', async (megabytes) => {
+  test.runIf(runsTier('all')).each([7, 9, 11, 18])('the dry run and the import agree on %i MB', async (megabytes) => {
     const file = saved({ queues: [], padding: 'x'.repeat(megabytes * 1e6) });
-    const { code } = await importing(file, '--dry-run');
+    // The limit is 10 MB. A server that counts it in bits accepts only its first read, of 8 MB.
+    const code = megabytes < ((await serverHas('import_limit_in_bits')) ? 8 : 10) ? 0 : 69;
+    expect(await importing(file, '--dry-run')).toMatchObject({ code });
     expect(await importing(file)).toMatchObject({ code });
   });
 
@@ -175,15 +181,16 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
   });
 
   test.each([
-    ['set_policy', `${vhost}-policies`, '{"ha-mode":"all"}'],
-    ['set_policy', 'absent', '{"expires":1}'],
-    ['set_operator_policy', `${vhost}-policies`, '{"queue-mode":"lazy"}'],
-  ])('%s -p %s %s has the exit code of its dry run', async (command, place, definition) => {
+    ['set_policy', `${vhost}-policies`, '{"ha-mode":"all"}', 69],
+    ['set_policy', 'absent', '{"expires":1}', 65],
+    ['set_operator_policy', `${vhost}-policies`, '{"queue-mode":"lazy"}', 69],
+  ])('%s -p %s %s has the exit code of its dry run', async (command, place, definition, refusal) => {
     // On 3.8.9, the imported operator policies above make every policy change in their virtual host fail.
     await http('PUT', `vhosts/${vhost}-policies`, {});
     const words = [command, '-p', place, 'tried', '^none$', definition];
     const before = await http('GET', 'policies');
-    const { code } = await operator.run(...words, '--dry-run');
+    const code = definition.includes('ha-mode') && (await serverHas('mirrored_queues')) ? 0 : refusal;
+    expect(await operator.run(...words, '--dry-run')).toMatchObject({ code });
     expect(await http('GET', 'policies')).toEqual(before);
     expect(await operator.run(...words)).toMatchObject({ code });
   });

@@ -94,7 +94,8 @@ export function plugins({ from, to, nodes, overview }: Facts): readonly Verdict[
   const found = changes.flatMap(({ plugin, since, level, problem, advice, separator = ': ' }) => {
     const change = finding(level, `from ${since}, ${plugin} ${problem}`, advice, separator);
     if (enabled.includes(plugin)) return change;
-    return areListed ? [] : unknown('plugins', `${messageOf(change)}. A node does not list its plugins`);
+    const doubt = `a node does not list its plugins. If ${plugin} is among them, this applies`;
+    return areListed ? [] : unknown('plugins', `${doubt}: ${messageOf(change)}`);
   });
   return orPassed('plugins', found);
 }

@@ -25,7 +25,7 @@ interface Sessions {
   readonly reader: AmqpSession;
   readonly writer: AmqpSession;
   readonly held: HeldMessages;
-  readonly way: WayIn;
+  readonly wayIn: WayIn;
 }
 
 const batchSize = 1000;
@@ -42,14 +42,14 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
   const [source] = await run.queues(name, ...run.targets);
   const facts = await readOriginFacts(cluster, run.options, await readQueueFacts(cluster, vhost));
   const guard = await MemoryGuard.open(run.api, vhost, { name, type: source.type });
-  const way = new WayIn(run.api, vhost, (queue) => openEntrance(run.api, vhost, queue));
+  const wayIn = new WayIn(run.api, vhost, (queue) => openEntrance(run.api, vhost, queue));
   const pace = new Pace(run);
   const reader = await connect(cluster, vhost, signal);
   const held = new HeldMessages(reader, source, guard, signal);
   let writer: AmqpSession | undefined;
   try {
     writer = await connect(cluster, vhost, signal);
-    const sessions = { reader, writer, held, way };
+    const sessions = { reader, writer, held, wayIn };
     for await (const batch of readBatches(run, sessions, source, facts)) {
       for (const queue of new Set(batch.map(({ origin }) => origin.queue))) {
         const letters = batch.filter(({ origin }) => origin.queue === queue);
@@ -115,13 +115,13 @@ const asInOrigin = ({ delivery, origin: { exchange, routingKey, expiration } }: 
 /** Acknowledges each message when its origin has confirmed it, and stores the count. */
 async function publish(
   run: MoveRun,
-  { reader, writer, held, way }: Sessions,
+  { reader, writer, held, wayIn }: Sessions,
   queue: string,
   letters: readonly DeadLetter[],
 ) {
   const messages: Delivery[] = [];
   for (const message of letters.map(asInOrigin))
-    messages.push({ ...message, exchange: way.known(queue, message) ?? (await way.find(queue, message)) });
+    messages.push({ ...message, exchange: wayIn.known(queue, message) ?? (await wayIn.find(queue, message)) });
   await run.save({ batch: { size: letters.length, isSound: false } });
   if (reader.failure) throw reader.failure;
   const confirms = messages.map(async (message): Promise<PublishOutcome> => {

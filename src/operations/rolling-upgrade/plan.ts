@@ -18,7 +18,7 @@ import { rollingUpgradeChecks } from './checks.js';
 /** Plans a rolling upgrade. Throws the errors of `makePlan` and `readSettingsFile`. */
 export const planUpgrade: Procedure['plan'] = async (cluster, { members }, options) => {
   const { plan, verdicts } = await planWithFile(cluster, members, options, rollingUpgradeChecks);
-  // A way is open while its hop is blocked, so only a restart can bring the settings.
+  // As a part of an unfinished --via run, this upgrade cannot be typed again with --put. So the advice is a restart.
   const rollout = options.partOf ? {} : rolloutByUpgrade(options);
   return { plan, verdicts: withSettingsFile(withPrefetchWays(verdicts, { rollout }), rollout) };
 };

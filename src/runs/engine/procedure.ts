@@ -121,7 +121,7 @@ export interface PlanResult<P extends Plan = Plan> {
   readonly verdicts: readonly Verdict[];
   /** The plan that a trial can try today, if it is not `plan`. */
   readonly firstHop?: Plan;
-  /** Steps without a return precede the trial of the run, so one more trial comes before the question. */
+  /** The run takes irreversible steps before its trial boot, so an extra trial boot precedes the confirmation. */
   readonly triesFirst?: boolean;
 }
 

@@ -110,7 +110,7 @@ function summariseRun(
 ): Omit<RunStatus, 'nodes'> {
   const ended = recorded?.events.findLast(({ event }) => event === 'ended');
   const last = recorded?.events.findLast((event) => event.event === 'state');
-  // The journal that stands in for a lock knows no process that has ended, and no heartbeat.
+  // A lock that was rebuilt from the journal has pid 0 once its process has ended. Its owner and heartbeat are unknown.
   const signed = held?.owner.pid === 0 ? undefined : held;
   const heartbeatAge = signed && Math.max(0, (clock.now() - Date.parse(signed.heartbeat)) / 1000);
   const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > heartbeatIntervalMs * 3);

@@ -22,10 +22,7 @@ export async function runFinalSteps(engine: Engine): Promise<void> {
   await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
 }
 
-/**
- * Rebalances the leaders, which moved off the stopped nodes. The server does it in the background and reports nothing
- * (facts: hard fact 14).
- */
+/** Rebalances the leaders, which moved off the stopped nodes. The server does it in the background and reports nothing. */
 async function rebalance(engine: Engine, timeout: number): Promise<void> {
   const { clock, signal, cluster } = engine;
   const before = await leadersByNode(engine);
