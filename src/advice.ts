@@ -1,10 +1,7 @@
-import { Advice, say, type Text, toCopy } from './advice-text.js';
 import { isWindows } from './platform.js';
 import type { Container } from './ssh/container.js';
 import { quoteWords } from './ssh/quote.js';
-import { quoteForPowerShell, windowsOption } from './windows-words.js';
-
-export { type Advice, commandsIn, lines, say, type Text, toCopy } from './advice-text.js';
+import { quoteForPowerShell, windowsLine, windowsOption } from './windows-words.js';
 
 /**
  * The options that selected the target of this invocation. Every suggested command repeats them, so that it reaches the
@@ -31,10 +28,14 @@ export function setAdviceRoute(newRoute: AdviceRoute = emptyRoute): void {
   route = newRoute;
 }
 
+/** Joins texts with line ends, and omits those that are absent. */
+export const lines = (...texts: readonly (string | false | undefined)[]): string =>
+  texts.filter((text) => text !== undefined && text !== false).join('\n');
+
 /** Returns where the login user is configured, or undefined if none is. */
 export const usernameOrigin = (): string | undefined => route.userFrom;
 
-/** Options by long name: `{ node: 'rabbit@mq1', to: '4.0.9', 'take-over': true }`. Undefined and false values are omitted. */
+/** Options by name: `{ node: 'rabbit@mq1', to: '4.0.9', 'take-over': true }`. Undefined and false values are omitted. */
 export type AdviceOptions = Readonly<Record<string, string | readonly string[] | boolean | undefined>>;
 
 /**
@@ -42,7 +43,7 @@ export type AdviceOptions = Readonly<Record<string, string | readonly string[] |
  * returns `rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3`. Write placeholders in capitals: `NAME`.
  * test/surface/advice.test.ts extracts the calls from the sources and parses each line as its command would.
  */
-export function commandToType(command: string, words: readonly string[] = [], options: AdviceOptions = {}): Advice {
+export function commandToType(command: string, words: readonly string[] = [], options: AdviceOptions = {}): string {
   const { node, vhost, ...others } = options;
   const nodeArgs =
     typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
@@ -66,7 +67,8 @@ const optionArgs = (options: AdviceOptions): readonly string[] =>
   Object.entries(options).flatMap(([name, value]) => {
     if (value === undefined || value === false) return [];
     if (value === true) return [`--${name}`];
-    return [value].flat().flatMap((one) => (one.startsWith('-') ? [`--${name}=${one}`] : [`--${name}`, one]));
+    const option = name.length === 1 ? `-${name}` : `--${name}`;
+    return [value].flat().flatMap((one) => (one.startsWith('-') ? [`${option}=${one}`] : [option, one]));
   });
 
 const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ? [`--vhost=${vhost}`] : ['-p', vhost]);
@@ -75,13 +77,13 @@ const vhostArgs = (vhost: string): readonly string[] => (vhost.startsWith('-') ?
  * Formats a command to run on the machine itself, for tasks that rabbitctl has no command for. `machine` is a host name
  * or a node name: `on the machine of rabbit@mq3: systemctl status rabbitmq-server`.
  */
-export function commandOnMachine(machine: string, argv: readonly string[]): Advice {
+export function commandOnMachine(machine: string, argv: readonly string[]): string {
   const container = containers.get(machine);
   if (container !== undefined) {
     const { engine } = container;
-    return say`in its ${engine.noun}: ${commandOnEngine(container, [...engine.execWords(container), ...argv])}`;
+    return `in its ${engine.noun}: ${commandOnEngine(container, [...engine.execWords(container), ...argv])}`;
   }
-  return new Advice([{ argv, place: `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: ` }]);
+  return commandLine(argv, `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: `);
 }
 
 const containers = new Map<string, Container | undefined>();
@@ -99,49 +101,76 @@ export const containerOfNode = (node: string): Container | undefined => containe
 export const usesContainers = (): boolean => [...containers.values()].some((container) => container !== undefined);
 
 /** Formats a command of a container's engine: `kubectl -n shop describe pod mq-0`. */
-export function commandOnEngine({ cli, machine }: Container, words: readonly string[]): Advice {
-  return new Advice([
-    { argv: [...cli, ...words], place: machine.name === 'this machine' ? '' : `on ${machine.name}: ` },
-  ]);
+export function commandOnEngine({ cli, machine }: Container, words: readonly string[]): string {
+  return commandLine([...cli, ...words], machine.name === 'this machine' ? '' : `on ${machine.name}: `);
 }
 
 /** Returns `lead` and the command that starts a node. Only its scheduler can start a pod. */
-export function startAdvice(node: string, lead: string, container = containers.get(node)): Advice {
+export function startAdvice(node: string, lead: string, container = containers.get(node)): string {
   if (container?.engine.scheduler === undefined)
-    return say`${lead}${lead.trim() === '' ? '' : ': '}${commandToType('start-node', [node])}`;
+    return `${lead}${lead.trim() === '' ? '' : ': '}${commandToType('start-node', [node])}`;
   const [instead, words = []] = container.engine.remedies(container.name, {}).stopped[0] ?? [];
-  return say`${lead.trim() === '' ? lead : `${instead}: `}${commandOnEngine(container, words)}`;
+  return `${lead.trim() === '' ? lead : `${instead}: `}${commandOnEngine(container, words)}`;
 }
 
 /** Formats a command for sh without naming its place, such as a part of a pipeline. */
 export const commandInSh = (argv: readonly string[]): string => toCopy(quoteWords(argv));
 
 /** Formats a command of another program, to run on this machine. */
-export const commandHere = (argv: readonly string[]): Advice => new Advice([{ argv }]);
+export const commandHere = (argv: readonly string[]): string => commandLine(argv);
 
 /** Formats an option that the user must add to a command of rabbitctl. */
 export const optionToAdd = (option: string, value: string, windows = isWindows): string =>
   windows ? windowsOption(option, value) : quoteWords([option, value]);
 
 /** Formats a command that writes a line to a local file. The two shells of Windows differ in `echo` and `>`. */
-export function commandToWrite(file: string, line: string, appends = false, windows = isWindows): Advice {
-  if (!windows) return say`${commandHere(['echo', line])} ${appends ? '>>' : '>'} ${quoteWords([file])}`;
+export function commandToWrite(file: string, line: string, appends = false, windows = isWindows): string {
+  if (!windows) return `${commandHere(['echo', line])} ${appends ? '>>' : '>'} ${quoteWords([file])}`;
   const words = [file, line].map(quoteForPowerShell).join(' ');
-  return commandHere(['powershell', '-Command', `${appends ? 'Add' : 'Set'}-Content -LiteralPath ${words}`]);
+  const argv = ['powershell', '-Command', `${appends ? 'Add' : 'Set'}-Content -LiteralPath ${words}`];
+  return commandLine(argv, '', true);
 }
 
 /** Builds a command line for the cluster of another config file, without the options of this invocation. */
-export const commandForConfig = (config: string, command: string): Advice =>
+export const commandForConfig = (config: string, command: string): string =>
   commandHere(['rabbitctl', '--config', config, command]);
 
 /** Returns two indented lines that give every node a setting. Its own file in conf.d overrides rabbitmq.conf. Containers get their files from outside. */
-export function settingCommands(key: string, value: string): Text {
+export function settingCommands(key: string, value: string): string {
   if (usesContainers()) return `  ${key} = ${value}`;
   const file = settingFileName(key);
-  return say`  ${commandToWrite(file, `${key} = ${value}`)}\n  ${commandToType('rolling-restart', [], { put: file })}`;
+  return `  ${commandToWrite(file, `${key} = ${value}`)}\n  ${commandToType('rolling-restart', [], { put: file })}`;
 }
 
 export const settingFileName = (key: string): string => `90-${key.split('.').at(-1)}.conf`;
 
-export const migrationAdvice = (): Advice =>
-  say`To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;
+export const migrationAdvice = (): string =>
+  `To convert existing queues to quorum queues: ${commandToType('migrate-queues plan')}`;
+
+/** Of each command, the start that neither quoting nor the hiding of secrets changes. */
+const written = new Set<string>();
+
+/** The one place that quotes an advised command. A `place` such as `on mq1: ` means that sh reads it there. */
+export function commandLine(argv: readonly string[], place = '', windows = isWindows): string {
+  if (windows && place === '') {
+    const line = windowsLine(argv);
+    written.add(line.split(' ', 2).join(' '));
+    return line;
+  }
+  // A name may hold a NUL byte, which no shell can pass on. That must not fail the check that gives the advice.
+  const words = argv.map((word) => word.replaceAll('\0', '␀'));
+  written.add(`${place}${quoteWords(words.slice(0, 2))}`);
+  return `${place}${quoteWords(words)}`;
+}
+
+/** Marks other text that a message offers for copying, such as a line of sudoers. */
+export function toCopy(text: string): string {
+  written.add(text);
+  return text;
+}
+
+/** Returns where the first advised command begins in a line of this process's messages, or -1. */
+export function commandStartIn(line: string): number {
+  const starts = [...written].map((start) => line.indexOf(start)).filter((at) => at >= 0);
+  return starts.length === 0 ? -1 : Math.min(...starts);
+}

@@ -1,5 +1,3 @@
-import type { Text } from './advice-text.js';
-
 /** The override that lets a run go past an error. The runner prints `lead` and the command, which only it knows. */
 export interface Acceptance {
   /** The name of an option `--allow-…`, without that prefix. */
@@ -11,7 +9,7 @@ export interface Acceptance {
 /** Optional details of an error. */
 export interface ErrorFacts {
   /** What the reader can do next: one or more short lines. */
-  readonly hint?: Text;
+  readonly hint?: string;
   /** Defaults to that of the cause. */
   readonly accept?: Acceptance | undefined;
   /** The words that should replace an option, which is named without dashes. The error then shows the whole line. */
@@ -45,7 +43,7 @@ export abstract class CliError extends Error {
   constructor(message: string, facts: ErrorFacts = {}) {
     super(message, facts.cause === undefined ? undefined : { cause: facts.cause });
     this.name = new.target.name;
-    this.hint = facts.hint?.toString();
+    this.hint = facts.hint;
     this.accept = facts.accept ?? (facts.cause instanceof CliError ? facts.cause.accept : undefined);
     this.correction = facts.correction;
     this.node = facts.node;

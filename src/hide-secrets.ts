@@ -1,5 +1,3 @@
-import { Advice } from './advice-text.js';
-
 // All rules for hiding secrets. Errors, notes, banners, reports and journals pass through `hideSecrets` where they are
 // written. The other functions are stricter, for callers that know what kind of text they have.
 
@@ -117,7 +115,6 @@ export function isJson(text: string): boolean {
 /** Copies a report or an event with `hideSecrets` applied to its prose. Names stay: programs and resumed runs read them. */
 export function hideInReport<T>(data: T, key = ''): T {
   if (typeof data === 'string') return proseKeys.has(key) ? (hideSecrets(data) as T) : data;
-  if (data instanceof Advice) return hideSecrets(String(data)) as T;
   if (Array.isArray(data)) return data.map((item) => hideInReport(item, key)) as T;
   if (typeof data !== 'object' || data === null || Object.getPrototypeOf(data) !== Object.prototype) return data;
   return Object.fromEntries(Object.entries(data).map(([name, inner]) => [name, hideInReport(inner, name)])) as T;

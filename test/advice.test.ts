@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import * as advice from '../src/advice.js';
+import { commandHere, commandOnMachine, commandToType, lines, setAdviceRoute } from '../src/advice.js';
 import { adviceRoute } from '../src/cli/connect.js';
 import type { GlobalFlags } from '../src/cli/flags/global.js';
 import { globalFlags } from '../src/cli/flags/global.js';
@@ -7,15 +7,14 @@ import { emptyConfig } from '../src/config/config-file.js';
 import { emptyLayer } from '../src/config/layer.js';
 import { resolveSettings } from '../src/config/settings.js';
 
-const { commandHere, commandsIn, lines, say, setAdviceRoute } = advice;
-const commandToType = (...given: Parameters<typeof advice.commandToType>) => String(advice.commandToType(...given));
-
 afterEach(() => setAdviceRoute());
 
-it('advice keeps its commands as data, and quotes them when it is joined', () => {
-  const text = lines(say`Wait ${5} s, then: ${commandHere(['ls', 'a b'])}`, undefined, false, 'Done.');
-  expect(commandsIn(text)).toEqual([{ argv: ['ls', 'a b'] }]);
-  expect(JSON.stringify({ text })).toBe(JSON.stringify({ text: "Wait 5 s, then: ls 'a b'\nDone." }));
+it('joins the lines of advice that are present', () => {
+  expect(lines(`Then: ${commandHere(['ls', 'a b'])}`, undefined, false, '', 'Done.')).toBe("Then: ls 'a b'\n\nDone.");
+});
+
+it('a NUL byte in a name does not fail the code that gives advice', () => {
+  expect(commandToType('delete_queue', ['a\0b'])).toBe("rabbitctl delete_queue 'a␀b'");
 });
 
 describe('a suggested command', () => {
@@ -36,7 +35,7 @@ describe('a suggested command', () => {
   });
 
   it('names the machine to run it on if it is not a rabbitctl command', () => {
-    expect(String(advice.commandOnMachine('mq3', ['systemctl', 'status', 'rabbitmq-server']))).toBe(
+    expect(commandOnMachine('mq3', ['systemctl', 'status', 'rabbitmq-server'])).toBe(
       'on mq3: systemctl status rabbitmq-server',
     );
   });

@@ -2,8 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { optionToAdd } from '../src/advice.js';
-import { commandLine } from '../src/advice-text.js';
+import { commandLine, optionToAdd } from '../src/advice.js';
 import { withQuotingHint } from '../src/cli/failure.js';
 import { invokedTool, typedWords } from '../src/cli/program.js';
 import { batchLink } from '../src/cli/support/batch-link.js';
@@ -210,8 +209,8 @@ describe('SSH on Windows', () => {
 
 describe('the command line on Windows', () => {
   test('a command for a node stays quoted for sh', () => {
-    expect(commandLine({ argv: ['ls', 'a b'], place: 'on mq1: ' }, true)).toBe("on mq1: ls 'a b'");
-    expect(commandLine({ argv: ['ls', 'a b'] }, true)).toBe('ls "a b"');
+    expect(commandLine(['ls', 'a b'], 'on mq1: ', true)).toBe("on mq1: ls 'a b'");
+    expect(commandLine(['ls', 'a b'], '', true)).toBe('ls "a b"');
   });
 
   test('an option to add has no character that a shell reads', () => {

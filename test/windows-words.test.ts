@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { commandsIn, commandToWrite } from '../src/advice.js';
+import { commandToWrite } from '../src/advice.js';
 import { changedJsonHint, unescapedWords, windowsLine } from '../src/windows-words.js';
 import { seeded } from './properties.js';
 
@@ -61,9 +61,7 @@ test.skipIf(spawnSync('pwsh', ['--version']).error)(
     const place = mkdtempSync(join(tmpdir(), 'rabbitctl-pwsh-'));
     writeFileSync(join(place, 'print.js'), 'console.log(JSON.stringify(process.argv.slice(2)))');
     const lists = [awkward, ...awkward.map((word) => ['delete_queue', word])];
-    const writes = [false, true].flatMap((appends) =>
-      commandsIn(commandToWrite("it's a.conf", 'a.b = 1', appends, true)),
-    );
+    const writes = [false, true].map((appends) => commandToWrite("it's a.conf", 'a.b = 1', appends, true));
     const script = [
       // This is what npm's rabbitctl.ps1 does. Legacy is how Windows PowerShell 5 passes arguments.
       `function rabbitctl { & '${process.execPath}' print.js $args }`,
@@ -72,7 +70,7 @@ test.skipIf(spawnSync('pwsh', ['--version']).error)(
         `$PSNativeCommandArgumentPassing = '${passing}'`,
         ...lists.map((words) => windowsLine(['rabbitctl', ...words])),
       ]),
-      ...writes.map(({ argv }) => windowsLine(argv)),
+      ...writes,
     ];
     try {
       writeFileSync(

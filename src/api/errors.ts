@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text, usernameOrigin } from '../advice.js';
+import { commandToType, lines, usernameOrigin } from '../advice.js';
 import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 
 /**
@@ -97,7 +97,7 @@ export class TagNeeded extends NotPermitted {
 }
 
 /** Returns a hint on how to continue as a user with the tag. `username` is undefined with a token. */
-export function tagHint(tag: string, username: string | undefined): Text {
+export function tagHint(tag: string, username: string | undefined): string {
   const [tagName = tag] = tag.split(' ');
   if (username === undefined)
     return `the user needs the tag ${tag}: a scope such as rabbitmq.tag:${tagName} in the token`;
@@ -106,7 +106,7 @@ export function tagHint(tag: string, username: string | undefined): Text {
   return lines(
     `the user needs the tag ${tag}`,
     `log in as a user with that tag: use --username${origin === undefined ? '' : ` or replace "${username}" where it is set: ${origin}`}`,
-    say`or have an administrator give "${username}" that tag (this replaces its current tags): ${grantCommand}`,
+    `or have an administrator give "${username}" that tag (this replaces its current tags): ${grantCommand}`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, lines, say } from '../advice.js';
+import { commandOnMachine, commandToType, lines } from '../advice.js';
 import { expiringInFiles, type StoredCertificate } from './certificate-files.js';
 import {
   type HealthFinding,
@@ -34,7 +34,7 @@ async function checkNode(member: AnsweringNode, days: number, limits: Thresholds
       level: 'warning',
       node: name,
       problem: `port ${label} refuses the TLS handshake before it shows a certificate`,
-      advice: say`Check its certificate, key and ciphers. To find the cause: ${commandToType('log_tail', [], { node: name })}`,
+      advice: `Check its certificate, key and ciphers. To find the cause: ${commandToType('log_tail', [], { node: name })}`,
     }),
   );
   return mergeOutcomes([outcome([...judgeServed(name, reached, limits), ...refusals]), inFiles, ...unreached]);
@@ -68,7 +68,7 @@ function judgeStored(
   if (!isCa) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
   const advice = lines(
     'Renew it if it signs certificates that are still in use, such as those of clients. Otherwise remove it from the file.',
-    say`Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
+    `Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
   );
   const subject = `a CA certificate in ${file}, ${chain ? 'which the listener does not serve' : 'whose use is unknown without a handshake'},`;
   return [{ ...expiryFinding(node, subject, end, limits), level: 'warning', advice }];
@@ -91,5 +91,5 @@ const critical = (node: string, problem: string): HealthFinding => ({
   node,
   problem,
   // By itself, Erlang reloads only a file with a recent modification time.
-  advice: say`Replace the certificate's file, then make the listeners load it: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`,
+  advice: `Replace the certificate's file, then make the listeners load it: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`,
 });

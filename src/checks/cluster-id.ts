@@ -1,6 +1,6 @@
 // With Khepri, a node that has booted empty can become a follower of its old cluster and keep the start of its own log.
 // It then looks like a member, but lacks the oldest users, queues and bindings. Only its cluster id shows that.
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { getGlobalParameter } from '../api/parameters.js';
 import { asUnknown, CheckFailed, NotPermitted } from '../errors.js';
@@ -26,8 +26,8 @@ export const isStrayId = (own: string | undefined, ofMembers: readonly (string |
 export const strayMessage =
   'has lost its data, and runs as a member with metadata that differs from that of the others';
 
-export const strayAdvice = (name: string): Text =>
-  say`Keep clients away from it, and do not revive it. Join it again: ${commandToType('repair-node', [name])}`;
+export const strayAdvice = (name: string): string =>
+  `Keep clients away from it, and do not revive it. Join it again: ${commandToType('repair-node', [name])}`;
 
 /** Compares the nodes that list the same members. A node that runs alone has a finding of its own. */
 export function checkClusterIds({ nodes }: Snapshot): Promise<Outcome> {
@@ -71,5 +71,5 @@ const undecidedFinding = (names: readonly string[]): HealthFinding => ({
   check: 'metadata-store',
   level: 'critical',
   problem: `the cluster id differs between ${joinNames(names)}, so a member has lost its data and runs with other metadata`,
-  advice: say`Find the node that lacks users or queues. Ask each, as with: ${commandToType('list_users', [], { node: names[0] })}`,
+  advice: `Find the node that lacks users or queues. Ask each, as with: ${commandToType('list_users', [], { node: names[0] })}`,
 });

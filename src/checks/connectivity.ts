@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { ApiUnavailable, tagHint } from '../api/errors.js';
 import { getOverview, identityColumns } from '../api/overview.js';
 import { slashError, testSlashHandling } from '../api/slash-check.js';
@@ -204,6 +204,6 @@ function versions({ machine }: InspectedNode, others: readonly InspectedNode[]):
   if (different.length === 0) return [];
   const advice = machine.container
     ? 'Give all nodes the same image.'
-    : say`Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
+    : `Install the same version before clustering the nodes. In a cluster, finish the upgrade: ${commandToType('rolling-upgrade', ['status'])}`;
   return [warning('version', `it has ${own}, ${different.join(', ')}`, advice)];
 }

@@ -1,4 +1,4 @@
-import { commandOnEngine, lines, say, type Text } from '../advice.js';
+import { commandOnEngine, lines } from '../advice.js';
 import { CliError, Interrupted } from '../errors.js';
 import { logWords, readContainerLog, readPreviousLog } from '../machines/containers/container-log.js';
 import { readContainerState } from '../machines/containers/container-state.js';
@@ -11,7 +11,7 @@ export interface DeadContainer {
   /** `pod mq-0 is in CrashLoopBackOff …`, with the reason from its log. */
   readonly problem: string;
   readonly reason?: string | undefined;
-  readonly advice: Text;
+  readonly advice: string;
   /** The errors or last lines of a container that has failed. */
   readonly excerpt?: string;
 }
@@ -26,7 +26,7 @@ export async function explainContainer(container: Container): Promise<DeadContai
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     const dead = describeContainer(source, state);
-    return dead && { ...dead, advice: say`Its reason is unknown, because ${error.message}.\n${dead.advice}` };
+    return dead && { ...dead, advice: `Its reason is unknown, because ${error.message}.\n${dead.advice}` };
   }
 }
 
@@ -39,10 +39,10 @@ export function describeContainer(
   if (phase === 'running') return undefined;
   const { reason, excerpt } = log === undefined ? { reason: undefined, excerpt: '' } : explainFailedBoot(log);
   const { engine, name } = container;
-  const failure = wasOutOfMemory ? outOfMemoryAdvice : say`See its log: ${logCommand(container)}`;
+  const failure = wasOutOfMemory ? outOfMemoryAdvice : `See its log: ${logCommand(container)}`;
   const steps = engine
     .remedies(name, state)
-    [phase].map(([lead, words]) => (words === undefined ? lead : say`${lead}: ${commandOnEngine(container, words)}`));
+    [phase].map(([lead, words]) => (words === undefined ? lead : `${lead}: ${commandOnEngine(container, words)}`));
   const advice = lines(phase === 'failed' && failure, ...steps);
   const problem = `${containerText(container)} ${text}${reason === undefined ? '' : `: ${reason}`}`;
   return { phase, problem, reason, advice, ...(excerpt !== '' && { excerpt }) };
@@ -51,7 +51,7 @@ export function describeContainer(
 const outOfMemoryAdvice =
   'Raise its memory limit, or set vm_memory_high_watermark.absolute to about 60 % of that limit.';
 
-export const logCommand = (container: Container): Text =>
+export const logCommand = (container: Container): string =>
   commandOnEngine(container, logWords(container, ['--tail', '100']));
 
 /** Returns what explains the present state of a container's broker. Throws like `readContainerLog`. */

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { requireConnection } from '../cluster/tool-connection.js';
 import { CheckFailed } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
@@ -52,7 +52,7 @@ export async function checkDeadReplicas({ name, node }: NamedNode): Promise<read
   const [problem, reason] = dead.some(isStreamCoordinator)
     ? [`runs, but these replicas on it do not: ${joinNames(names)}`, 'It has probably lost its data.']
     : [`runs, but its replicas of these quorum queues do not: ${joinNames(names)}`, 'Their files may be damaged.'];
-  const advice = say`${reason} Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
+  const advice = `${reason} Stop no other node.\nTo rebuild them from the other replicas: ${commandToType('repair-node', [name])}`;
   const objects = queueSubjects(dead);
   return [{ check: 'quorum', level: 'warning', node: name, cause: 'dead-replicas', objects, problem, advice }];
 }

@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode, lines, say, type Text } from '../advice.js';
+import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
 import { script } from '../ssh/script.js';
@@ -37,7 +37,7 @@ export async function describeUsedUp(
   node: string,
   { used, limit, busiest }: Descriptors,
   peer: Node | undefined,
-): Promise<{ readonly problem: string; readonly advice: Text }> {
+): Promise<{ readonly problem: string; readonly advice: string }> {
   const clients = (peer && (await clientsWithMostConnections(peer.api, node).catch(asUnknown))) ?? [];
   const [first] = clients;
   const most = topClientsText(clients) || (busiest && `${busiest.address} (${busiest.connections})`);
@@ -50,10 +50,10 @@ export async function describeUsedUp(
     advice: lines(
       most && `Most connections: ${most}.`,
       isLeak && 'Stop or restart that client: it may be leaking connections. The node then answers again.',
-      isLeak && close && say`Or close all connections of its user, on every node: ${close}`,
+      isLeak && close && `Or close all connections of its user, on every node: ${close}`,
       containerOfNode(node)
         ? 'To allow more, raise the limit nofile of its container.'
-        : say`To allow more, raise LimitNOFILE of its service and restart it. This prints the settings: ${commandToType('generate systemd-override', [], { 'file-descriptors': String(Math.max(65_536, 2 * limit)) })}`,
+        : `To allow more, raise LimitNOFILE of its service and restart it. This prints the settings: ${commandToType('generate systemd-override', [], { 'file-descriptors': String(Math.max(65_536, 2 * limit)) })}`,
     ),
   };
 }

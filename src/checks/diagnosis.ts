@@ -1,4 +1,3 @@
-import type { Text } from '../advice.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { Finding } from './finding.js';
 
@@ -22,7 +21,7 @@ export interface NodeDiagnosis {
 
 const itemAt =
   (level: Diagnosis['level']) =>
-  (name: string, problem: string, advice?: Text): Diagnosis => ({ name, level, problem, ...(advice && { advice }) });
+  (name: string, problem: string, advice?: string): Diagnosis => ({ name, level, problem, ...(advice && { advice }) });
 
 export const ok = itemAt('ok');
 export const warning = itemAt('warning');

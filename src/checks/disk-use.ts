@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, lines, say, type Text } from '../advice.js';
+import { commandOnMachine, commandToType, lines } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
@@ -15,18 +15,18 @@ export async function withDiskUse(finding: HealthFinding, nodes: readonly NamedN
   ]);
   const instead = unchecked.flatMap(({ node, error }) => [
     `The queues on ${node.name} were not measured: ${error.message}`,
-    say`Look for large queues, and for quorum queues with unacknowledged messages: ${commandToType('list_queues', ['name', 'type', 'message_bytes', 'messages_unacknowledged'], { 'all-vhosts': true })}`,
+    `Look for large queues, and for quorum queues with unacknowledged messages: ${commandToType('list_queues', ['name', 'type', 'message_bytes', 'messages_unacknowledged'], { 'all-vhosts': true })}`,
   ]);
   return { ...finding, advice: lines(...logs.flat(), ...found, ...instead, finding.advice) };
 }
 
 /** Describes the logs of a node if they take 10 MB or more of its data disk. The broker need not run. */
-export async function describeLogs(member: NamedNode): Promise<readonly Text[]> {
+export async function describeLogs(member: NamedNode): Promise<readonly string[]> {
   const unknown = ({ name }: NamedNode, { message }: Error) => `The logs of ${name} were not measured: ${message}`;
   return (await askEach([member], measureLogs, unknown)).found;
 }
 
-async function measureLogs({ name, node }: NamedNode): Promise<readonly Text[]> {
+async function measureLogs({ name, node }: NamedNode): Promise<readonly string[]> {
   const argv = ['sh', '-c', script('checks/scripts/log-use.sh'), 'rabbitctl', name];
   const { stdout } = await runAsOwner(node.host, argv, { deadline: 30_000 });
   const [, kilobytes = '0', directory] = /^total (\d+) (.+)$/m.exec(stdout) ?? [];
@@ -34,13 +34,13 @@ async function measureLogs({ name, node }: NamedNode): Promise<readonly Text[]> 
   if (Number(kilobytes) * 1024 < 10e6 || file === undefined) return [];
   return [
     `The logs of ${name} take ${megabytes(String(Number(kilobytes) * 1024))} of the same disk, in ${directory}. Limit them with log.file.rotation.size or logrotate.`,
-    say`  If you do not need the largest (${megabytes(bytes)}), empty it, ${commandOnMachine(name, ['truncate', '-s', '0', file])}`,
+    `  If you do not need the largest (${megabytes(bytes)}), empty it, ${commandOnMachine(name, ['truncate', '-s', '0', file])}`,
   ];
 }
 
 const question = script('checks/scripts/disk-use.erl').replace(/\n\s*/g, ' ').trim();
 
-async function describeDiskUse({ name, node }: NamedNode): Promise<readonly Text[]> {
+async function describeDiskUse({ name, node }: NamedNode): Promise<readonly string[]> {
   const { code, stdout } = await node.tool('rabbitmqctl', ['eval', question], { quiet: true, deadline: 45_000 });
   const [, data, wal, unmeasured] = /^total (\d+|unknown) (\d+) (\d+)$/m.exec(stdout) ?? [];
   if (data === undefined) throw new CheckFailed(`the node gave no sizes (code ${code})`);
@@ -54,7 +54,7 @@ async function describeDiskUse({ name, node }: NamedNode): Promise<readonly Text
   ];
 }
 
-function describeQueue(node: string, line: string): readonly Text[] {
+function describeQueue(node: string, line: string): readonly string[] {
   const [type, vhost, name, bytes, messages, unacknowledged, seconds, tag, channel] = line.split(' ');
   const queue = queueName(decode(vhost), decode(name));
   const count = messages === 'unknown' ? 'an unknown number of messages' : counted(Number(messages), 'message');
@@ -64,10 +64,7 @@ function describeQueue(node: string, line: string): readonly Text[] {
   const summary = `The ${type} queue ${size}${isHeld ? ` (${unacknowledged} unacknowledged)` : ''}.`;
   if (channel === undefined)
     return isHeld
-      ? [
-          summary,
-          say`  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`,
-        ]
+      ? [summary, `  Find the consumers of ${queue}: ${commandToType('list_consumers', [], { vhost: decode(vhost) })}`]
       : [summary];
   // Any working consumer holds a message for a moment.
   if (Number(seconds) < 10) return [summary];
@@ -81,7 +78,7 @@ function describeQueue(node: string, line: string): readonly Text[] {
     ...(connection === undefined
       ? []
       : [
-          say`  If it is stuck, return its messages to the queue: ${commandToType('close_connection', [connection, 'stuck'])}`,
+          `  If it is stuck, return its messages to the queue: ${commandToType('close_connection', [connection, 'stuck'])}`,
         ]),
   ];
 }

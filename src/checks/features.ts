@@ -1,4 +1,4 @@
-import { commandToType, lines, migrationAdvice, say, type Text } from '../advice.js';
+import { commandToType, lines, migrationAdvice } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { CheckFailed } from '../errors.js';
@@ -45,7 +45,7 @@ export async function reportedFeatures({ node }: NamedNode): Promise<readonly He
   });
 }
 
-const inUse = (name: string, advice: Text): HealthFinding => ({
+const inUse = (name: string, advice: string): HealthFinding => ({
   check: 'deprecated-features',
   level: 'warning',
   objects: [{ kind: 'deprecated_feature', name }],
@@ -181,18 +181,18 @@ export function enableFlagsText(
   flags: readonly FeatureFlag[],
   members: readonly FlagMember[],
   risk: FlagRisk = {},
-): Text {
+): string {
   const uneven = flagObstacle(members);
-  if (uneven !== undefined) return say`Leave the flags off for now: ${uneven}`;
+  if (uneven !== undefined) return `Leave the flags off for now: ${uneven}`;
   const { obstacle, unchecked } = flags.some(({ name }) => enablesRiskyFlag(name)) ? risk : {};
-  if (obstacle !== undefined) return say`Leave the flags off for now. ${obstacle}`;
+  if (obstacle !== undefined) return `Leave the flags off for now. ${obstacle}`;
   const others = flags.filter(({ name }) => name !== 'khepri_db');
   const withKhepri = others.length < flags.length;
   const noKhepri = withKhepri ? khepriObstacle(members) : undefined;
   if (noKhepri !== undefined) {
     const rest =
-      others.length > 0 ? say`\nThis does not concern the others. ${enableFlagsText(others, members, risk)}` : '';
-    return say`Leave khepri_db off for now: ${noKhepri}${rest}`;
+      others.length > 0 ? `\nThis does not concern the others. ${enableFlagsText(others, members, risk)}` : '';
+    return `Leave khepri_db off for now: ${noKhepri}${rest}`;
   }
   const commands = flags.map(({ name = 'NAME', stability }) =>
     commandToType('enable_feature_flag', [name], { experimental: stability === 'experimental' }),

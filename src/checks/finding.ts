@@ -1,4 +1,3 @@
-import type { Text } from '../advice.js';
 import type { Override } from '../cluster/runs/run-options.js';
 import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { CliError } from '../errors.js';
@@ -59,8 +58,8 @@ export const levels = ['ok', 'warning', 'critical'] as const;
 export type Level = (typeof levels)[number];
 
 /**
- * The result of any check. `health`, `doctor` and the plans differ in their levels. Code decides by `rule`, `vhost`,
- * `objects` and the commands of `advice`, never by the wording.
+ * The result of any check. `health`, `doctor` and the plans differ in their levels. Code decides by `rule`, `vhost`
+ * and `objects`, never by the wording.
  */
 export interface Finding<Levels extends string> {
   readonly level: Levels;
@@ -77,7 +76,7 @@ export interface Finding<Levels extends string> {
   /** The problem without its node, virtual host and objects, by which a long plan merges warnings. Not stored. */
   readonly summary?: string;
   /** How to fix the problem, in one or more lines. */
-  readonly advice?: Text | undefined;
+  readonly advice?: string | undefined;
   /** What stands between problem and advice in `messageOf`. Default: a line end. */
   readonly separator?: string;
   /** The measured value, if any. */
@@ -147,7 +146,7 @@ export interface RunFinding extends Finding<'ok' | 'warning' | 'blocker'> {
 /** A problem of a running cluster. `health` reports it as it is; the preflight gives it its own level. */
 export interface HealthFinding extends Finding<Exclude<Level, 'ok'>> {
   readonly check: CheckName;
-  readonly advice: Text;
+  readonly advice: string;
   /** The result of the node's diagnosis, such as `paused`. */
   readonly cause?: string;
 }
@@ -162,7 +161,7 @@ export interface NotChecked {
 /** A remark of `health` that changes neither its level nor its exit code. */
 export interface HealthNote extends Finding<'ok'> {
   readonly check: CheckName | 'policies';
-  readonly advice: Text;
+  readonly advice: string;
 }
 
 export interface Outcome {

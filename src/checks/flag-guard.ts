@@ -1,6 +1,6 @@
 // A feature flag cannot be disabled again. Whatever enables or advises one asks this file about all members first.
 
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
@@ -23,8 +23,8 @@ export interface FlagMember {
 
 type Obstacle = Pick<Finding<string>, 'problem' | 'advice'>;
 
-const toText = (found: Obstacle | undefined): Text | undefined =>
-  found?.advice === undefined ? found?.problem : say`${found.problem}. ${found.advice}`;
+const toText = (found: Obstacle | undefined): string | undefined =>
+  found?.advice === undefined ? found?.problem : `${found.problem}. ${found.advice}`;
 
 export const flagObstacle = (members: readonly FlagMember[]) => toText(flagProblem(members));
 export const khepriObstacle = (members: readonly FlagMember[]) => toText(khepriProblem(members));
@@ -32,7 +32,7 @@ export const khepriObstacle = (members: readonly FlagMember[]) => toText(khepriP
 /** Returns why no flag may be enabled or advised, or undefined if all members run one version. */
 export function flagProblem(members: readonly FlagMember[]): Obstacle | undefined {
   const namesOf = (some: readonly FlagMember[]) => joinNames(some.map(({ name }) => name));
-  const advice = say`See the state of the members: ${commandToType('health')}`;
+  const advice = `See the state of the members: ${commandToType('health')}`;
   if (members.length === 0) return { problem: 'the members of the cluster are unknown', advice };
   const down = members.filter(({ isDown }) => isDown);
   if (down.length > 0) return { problem: `not all members run: ${namesOf(down)}`, advice };

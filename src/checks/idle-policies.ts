@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { Policy, PolicyKind } from '../api/policies.js';
 import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
 import { type HealthNote, joinNames, queueName } from './finding.js';
@@ -56,8 +56,8 @@ function adviceFor({ kind, policy: { vhost, name = '', definition = {} }, obstac
   const { keys = [], rival } = obstacle ?? {};
   const operator = kind === 'operator-policies';
   if (rival !== undefined)
-    return say`Only one policy applies to an object. Merge them, or see what a higher priority would do: ${commandToType('update_policy', [name], { vhost, operator, priority: String(Math.floor(rival.priority ?? 0) + 1), 'dry-run': true })}`;
+    return `Only one policy applies to an object. Merge them, or see what a higher priority would do: ${commandToType('update_policy', [name], { vhost, operator, priority: String(Math.floor(rival.priority ?? 0) + 1), 'dry-run': true })}`;
   if (keys.length > 0 && keys.length < Object.keys(definition).length)
-    return say`One such key switches the whole policy off. Remove it: ${commandToType('update_policy', [name], { vhost, operator, unset: keys })}`;
-  return say`Unless it is meant for later objects, compare it with the queues: ${commandToType('list_queues', ['name', 'type', 'policy'], { vhost })}`;
+    return `One such key switches the whole policy off. Remove it: ${commandToType('update_policy', [name], { vhost, operator, unset: keys })}`;
+  return `Unless it is meant for later objects, compare it with the queues: ${commandToType('list_queues', ['name', 'type', 'policy'], { vhost })}`;
 }

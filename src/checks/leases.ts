@@ -1,7 +1,7 @@
 // Only a consumer or a basic.get renews the lease (`expires`) of a quorum queue. Declaring it again, which keeps a
 // classic queue alive, does not.
 
-import { commandToType, lines, say, settingCommands } from '../advice.js';
+import { commandToType, lines, settingCommands } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord, rateOf } from '../api/shapes.js';
 import { relaxedCheckSetting } from '../queues/quorum/redeclaration.js';
@@ -49,12 +49,12 @@ export function expiringFinding(queues: readonly Queue[]): HealthFinding {
     problem: `quorum queues with expires have no consumer, and will be deleted with their messages even if clients declare them again: ${joinNames(queueNames(queues))}`,
     advice: lines(
       'Start their consumers. A delay queue, as in Symfony or Laravel, has none, and must be a classic queue.',
-      say`If clients declare them without a type, first turn on the relaxed check, which the other quorum queues then need:\n${settingCommands(relaxedCheckSetting, 'true')}`,
-      ...vhosts.slice(0, 5).map((vhost) => say`Then make new queues classic: ${setType(vhost)}`),
+      `If clients declare them without a type, first turn on the relaxed check, which the other quorum queues then need:\n${settingCommands(relaxedCheckSetting, 'true')}`,
+      ...vhosts.slice(0, 5).map((vhost) => `Then make new queues classic: ${setType(vhost)}`),
       'Make those that exist classic, with their messages:',
       ...queues
         .slice(0, 5)
-        .map(({ vhost = '/', name = '' }) => say`  ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`),
+        .map(({ vhost = '/', name = '' }) => `  ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`),
     ),
   };
 }

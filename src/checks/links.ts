@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { type FederationLink, listFederationLinks, listShovels, type Shovel } from '../api/links.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import type { Parameter } from '../api/parameters.js';
@@ -111,8 +111,8 @@ function shovelFindings(stopped: readonly Shovel[], asked: string): readonly Hea
       problem: `shovels do not run: ${joinNames(shown)}`,
       advice:
         first.type === 'static'
-          ? say`Check its URIs, logins and queues in advanced.config. The log has each attempt: ${log}`
-          : say`See its state: ${status}\nThe log has each attempt: ${log}\nCheck the URIs, logins and queues of both ends. This prints passwords: ${commandToType('list_parameters', [], { vhost: first.vhost })}\nIf it is no longer needed: ${commandToType('clear_parameter', ['shovel', first.name ?? ''], { vhost: first.vhost })}`,
+          ? `Check its URIs, logins and queues in advanced.config. The log has each attempt: ${log}`
+          : `See its state: ${status}\nThe log has each attempt: ${log}\nCheck the URIs, logins and queues of both ends. This prints passwords: ${commandToType('list_parameters', [], { vhost: first.vhost })}\nIf it is no longer needed: ${commandToType('clear_parameter', ['shovel', first.name ?? ''], { vhost: first.vhost })}`,
     },
   ];
 }
@@ -134,7 +134,7 @@ function linkFindings(stopped: readonly FederationLink[]): readonly HealthFindin
         name: String(exchange ?? queue),
       })),
       problem: `links do not run: ${joinNames(shown)}`,
-      advice: say`A link tries again by itself. See its URI and error: ${commandToType('federation_status', [], { node: first.node })}\nThe log has each attempt: ${commandToType('log_tail', [], { node: first.node })}\nCheck the login of its upstream. This prints passwords: ${commandToType('list_parameters', [], { vhost: first.vhost })}`,
+      advice: `A link tries again by itself. See its URI and error: ${commandToType('federation_status', [], { node: first.node })}\nThe log has each attempt: ${commandToType('log_tail', [], { node: first.node })}\nCheck the login of its upstream. This prints passwords: ${commandToType('list_parameters', [], { vhost: first.vhost })}`,
     },
   ];
 }

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
@@ -32,7 +32,7 @@ const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFind
   node,
   value: port,
   problem: `does not listen on port ${port} (${protocol}), although it is configured to`,
-  advice: say`Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
+  advice: `Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
 });
 
 /**

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, lines, say, startAdvice } from '../advice.js';
+import { commandOnMachine, commandToType, lines, startAdvice } from '../advice.js';
 import { headOf } from '../config/addresses.js';
 import { slowBootWarning } from '../machines/broker/boot-time.js';
 import { megabytes } from '../quantities.js';
@@ -42,7 +42,7 @@ function installed(node: string, { facts, probe, container }: InspectedMachine):
     return failure(
       'package',
       `rabbitmq-server ${facts.version} is ${facts.halfInstalled}: its installation was interrupted`,
-      say`To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
+      `To finish it, ${commandOnMachine(node, ['dpkg', '--configure', '-a'])}\nIf that fails, ${commandOnMachine(node, ['apt-get', '-f', 'install'])}`,
     );
   }
   if (facts?.archive !== undefined)
@@ -73,8 +73,8 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
   }
   const [user, mode = ''] = owner.split(' ');
   const advice = lines(
-    say`Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
-    say`Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
+    `Set its owner, ${commandOnMachine(node, ['chown', brokerUser === 'rabbitmq' ? 'rabbitmq:rabbitmq' : brokerUser, file])}`,
+    `Set its mode, ${commandOnMachine(node, ['chmod', '400', file])}`,
   );
   if (user !== brokerUser && brokerUser !== 'root')
     return failure('cookie', `.erlang.cookie belongs to ${user}: the node cannot read it`, advice);
@@ -101,7 +101,7 @@ function service(node: string, { probe, container }: InspectedMachine): Diagnosi
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   if (container !== undefined && probe !== undefined && probe.runner !== 'systemd') {
     if (probe.service === 'active') return ok('service', 'running in its container');
-    const advice = say`Check the node's name in the config file, and see the log: ${logCommand(container)}`;
+    const advice = `Check the node's name in the config file, and see the log: ${logCommand(container)}`;
     return failure('service', `its container runs, but has no process of this node${others}`, advice);
   }
   if (probe?.systemctlFailure !== undefined)
@@ -110,7 +110,7 @@ function service(node: string, { probe, container }: InspectedMachine): Diagnosi
   const start = startAdvice(node, 'Start it');
   const hasJournal = probe?.runner !== 'itself' && !probe?.withoutRoot;
   const advice = hasJournal
-    ? say`${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
+    ? `${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
     : start;
   const slowBoot = slowBootWarning(probe?.boot);
   if (probe?.bootLoop)
@@ -118,7 +118,7 @@ function service(node: string, { probe, container }: InspectedMachine): Diagnosi
   switch (probe?.service) {
     case 'active':
       if (slowBoot !== undefined)
-        return warning('service', `${unit} is active, but boots slowly`, say`Note that ${slowBoot}`);
+        return warning('service', `${unit} is active, but boots slowly`, `Note that ${slowBoot}`);
       if (probe.runner === 'container') return ok('service', 'running in its container');
       return ok('service', probe.runner === 'systemd' ? `${unit} is active` : 'running, but not managed by systemd');
     case 'unknown':
@@ -198,6 +198,6 @@ function log(node: string, { log: text, probe, facts, container }: InspectedMach
     runs || container
       ? commandToType('log_tail', [], { node })
       : commandOnMachine(node, ['tail', '-n', '100', `${logDirectory}/${node}.log`]);
-  const advice = reason === undefined ? say`See more: ${more}` : `The reason in the log: ${reason}.`;
+  const advice = reason === undefined ? `See more: ${more}` : `The reason in the log: ${reason}.`;
   return [runs ? warning('log', problem, advice) : failure('log', problem, advice)];
 }

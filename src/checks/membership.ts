@@ -1,4 +1,4 @@
-import { commandToType, say, startAdvice, type Text } from '../advice.js';
+import { commandToType, startAdvice } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
 import {
@@ -50,7 +50,7 @@ const bootingFinding = (node: string): HealthFinding => ({
   level: 'critical',
   node,
   problem: 'has not finished booting: it accepts no AMQP clients yet',
-  advice: say`Wait for it: ${commandToType('await_startup', [], { node })}`,
+  advice: `Wait for it: ${commandToType('await_startup', [], { node })}`,
 });
 
 /** Nodes that see each other again may still have separate databases. Only their lists of partitions show that. */
@@ -85,7 +85,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
         level: 'critical',
         node,
         problem: 'is down',
-        advice: say`${startAdvice(node, 'Start it')}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
+        advice: `${startAdvice(node, 'Start it')}\nIf it never comes back: ${commandToType('remove-node', [node])}`,
       };
     case 'apart':
       return {
@@ -94,23 +94,23 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
         node,
         objects: [{ kind: 'node', name: found.from }],
         problem: `does not see ${found.from}: the cluster is partitioned`,
-        advice: say`Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
+        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
       };
   }
 }
 
 /** Commands that change the members go through a node of the majority, because this node knows other members. */
-function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberListDisagreement): Text {
+function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberListDisagreement): string {
   const status = commandToType('cluster_status', [], { node });
   if (counts.length > 1)
-    return say`A node may be joining or leaving. If its list stays different, see its status: ${status}`;
+    return `A node may be joining or leaving. If its list stays different, see its status: ${status}`;
   if (!isListed) {
-    return say`To make it a member: ${commandToType('add-node', [node], { node: via })}\nOr remove it from the config file.`;
+    return `To make it a member: ${commandToType('add-node', [node], { node: via })}\nOr remove it from the config file.`;
   }
   if (via === undefined) {
-    return say`Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
+    return `Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
   }
-  return say`It was probably reset, and the others still list it. To check that, and to join it again: ${commandToType('repair-node', [node])}`;
+  return `It was probably reset, and the others still list it. To check that, and to join it again: ${commandToType('repair-node', [node])}`;
 }
 
 /** Finds nodes of the config file that are not members and do not answer. The comparison of views covers those that answer. */
@@ -126,13 +126,13 @@ function configuredNonMembers(snapshot: Snapshot, members: readonly string[]): r
       return {
         ...finding,
         problem: `is named in the config file, but ${joinNames(members)} ${members.length === 1 ? 'does' : 'do'} not list it, and it cannot be asked: ${reason}`,
-        advice: say`It is unknown whether it has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nJoin, reset or remove no node before you know. Examine it: ${commandToType('doctor', [name])}`,
+        advice: `It is unknown whether it has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nJoin, reset or remove no node before you know. Examine it: ${commandToType('doctor', [name])}`,
       };
     }
     return {
       ...finding,
       problem: `is named in the config file, but is not a member and does not answer: ${reason}`,
-      advice: say`${startAdvice(name, 'Start it')}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
+      advice: `${startAdvice(name, 'Start it')}\nThen make it a member: ${commandToType('add-node', [name], { node: majorityOf(nodes, members)[0] })}\nOr remove it from the config file.`,
     };
   });
 }
@@ -153,7 +153,7 @@ export const checkMaintenance = async (
       level: 'warning',
       node: drained,
       problem: 'is under maintenance: it accepts no clients and leads no queues',
-      advice: say`Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
+      advice: `Continue the run that drained it, or end the maintenance: ${commandToType('revive', [], { node: drained })}`,
     }));
 
 /** A node and its responses. Either response proves that it runs. */

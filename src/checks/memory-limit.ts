@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { CheckFailed } from '../errors.js';
 import { limitScript, readMachineOnce } from './clock.js';
@@ -44,7 +44,7 @@ export async function checkMemoryLimit(
       problem: `has its memory alarm at ${mebibytes(alarm)} MiB, but ${owner} may use only ${mebibytes(limit)} MiB: the kernel would kill it before the alarm`,
       advice: lines(
         `Raise that limit, or set vm_memory_high_watermark.absolute = ${advised} in its configuration.`,
-        say`To lower the alarm until its next restart: ${commandToType('set_vm_memory_high_watermark', ['absolute', advised], { node: name })}`,
+        `To lower the alarm until its next restart: ${commandToType('set_vm_memory_high_watermark', ['absolute', advised], { node: name })}`,
       ),
     },
   ];

@@ -1,16 +1,16 @@
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { requireConnection } from '../cluster/tool-connection.js';
 import { CheckFailed } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 
 /** Describes a node whose metadata store has lost its files (see src/cluster/prepare-join.ts), and how to save it. */
-export function deletedMetadata(node: string): { readonly problem: string; readonly advice: Text } {
+export function deletedMetadata(node: string): { readonly problem: string; readonly advice: string } {
   return {
     problem: 'writes its metadata to deleted files, and may not boot again after a stop',
     advice: lines(
       "Before RabbitMQ 4.3, rabbitmqctl's reset followed by join_cluster causes this. Do not stop the node or its application.",
-      say`Check that the cluster can spare it for a moment: ${commandToType('check_if_node_is_quorum_critical', [], { node })}`,
-      say`Then put the files back, which restarts RabbitMQ on this node and keeps its data: ${commandToType('eval', [restoreFiles], { node })}`,
+      `Check that the cluster can spare it for a moment: ${commandToType('check_if_node_is_quorum_critical', [], { node })}`,
+      `Then put the files back, which restarts RabbitMQ on this node and keeps its data: ${commandToType('eval', [restoreFiles], { node })}`,
       'If its data is no longer needed, the command shutdown stops it without this check.',
     ),
   };

@@ -1,4 +1,4 @@
-import { commandToType, lines, migrationAdvice, say, type Text } from '../advice.js';
+import { commandToType, lines, migrationAdvice } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { listQueuesWithPolicies } from '../queues/queue-policies.js';
@@ -34,14 +34,14 @@ export const missingMirrorsFinding = (queues: readonly MirroredQueue[]): HealthF
 });
 
 /** A queue that is declared while the other nodes boot can stay without mirrors, and sync_queue adds none (3.13.7). */
-export const addMirrorsAdvice = (): Text =>
-  say`RabbitMQ adds missing mirrors when their policy changes. Add a key that it lacks, with the default value, such as: ${commandToType('update_policy', ['POLICY'], { vhost: 'VHOST', set: 'ha-promote-on-shutdown=when-synced' })}`;
+export const addMirrorsAdvice = (): string =>
+  `RabbitMQ adds missing mirrors when their policy changes. Add a key that it lacks, with the default value, such as: ${commandToType('update_policy', ['POLICY'], { vhost: 'VHOST', set: 'ha-promote-on-shutdown=when-synced' })}`;
 
 /** Returns indented lines with the commands that synchronise the first few queues. */
-export const syncCommands = (queues: readonly MirroredQueue[]): readonly Text[] => [
+export const syncCommands = (queues: readonly MirroredQueue[]): readonly string[] => [
   ...queues
     .slice(0, maxAdvisedCommands)
-    .map(({ name, vhost }) => say`  ${commandToType('sync_queue', [name], { vhost })}`),
+    .map(({ name, vhost }) => `  ${commandToType('sync_queue', [name], { vhost })}`),
   ...(queues.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
 ];
 

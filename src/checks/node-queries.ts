@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { ApiRefused, ApiUnavailable } from '../api/errors.js';
 import type { Path } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
@@ -146,5 +146,5 @@ const unanswered = (check: CheckName, node: string, error: CliError): HealthFind
   node,
   level: 'warning',
   problem: `did not answer this check: ${error.message}`,
-  advice: say`Try again, with a longer --timeout if the node is busy. Check its log: ${commandToType('log_tail', [], { node })}`,
+  advice: `Try again, with a longer --timeout if the node is busy. Check its log: ${commandToType('log_tail', [], { node })}`,
 });

@@ -1,7 +1,7 @@
 // On 4.1 and 4.2, a quorum queue leaves the machine version of 3.13 only when all its replicas have reported a newer one.
 // Once rabbitmq_4.0.0 is on, a queue that has not left it confirms and drops messages, and a consumer crashes it for good.
 
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import { requireConnection } from '../cluster/tool-connection.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
@@ -53,7 +53,7 @@ const question = script('checks/scripts/old-queues.erl').replace(/\n\s*/g, ' ').
 /** Both are undefined if the flag is safe. */
 export interface FlagRisk {
   /** The queues that the flag would ruin, and the remedy. */
-  readonly obstacle?: Text;
+  readonly obstacle?: string;
   /** What could not be checked, and why. */
   readonly unchecked?: string;
 }
@@ -77,16 +77,16 @@ export const uncheckedText = (reason = 'HTTP does not show that'): string =>
   `Not checked whether a quorum queue still has the format of 3.13: ${reason}. A queue keeps it if a replica was dead or removed during the upgrade, and ${riskyFlag} would ruin that queue.`;
 
 /** `asked` is the node that has listed the queues. */
-export function obstacleText(queues: readonly OldQueue[], asked: string): Text {
+export function obstacleText(queues: readonly OldQueue[], asked: string): string {
   const missing = [...new Set(queues.flatMap((queue) => queue.missing))].toSorted();
   const mend = commandToType('eval', [mendExpression], { node: asked });
   return lines(
     `${riskyFlag} would ruin these quorum queues, which still have the format of 3.13: ${joinNames(queueNames(queues))}`,
     queues.some((queue) => queue.missing.length === 0) &&
-      say`Let their leaders update them, which interrupts no client:\n  ${mend}`,
+      `Let their leaders update them, which interrupts no client:\n  ${mend}`,
     ...missing.map(
       (node) =>
-        say`A queue waits for its replica on ${node}, which does not run:\n  ${commandToType('repair-node', [node])}`,
+        `A queue waits for its replica on ${node}, which does not run:\n  ${commandToType('repair-node', [node])}`,
     ),
   );
 }

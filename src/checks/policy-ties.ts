@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { type Queue, queueItems } from '../api/queues.js';
@@ -126,7 +126,7 @@ function tieNote(kind: PolicyKind, tied: readonly Policy[], objects: readonly Su
     level: 'ok',
     objects,
     problem: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(noteNames(objects))}`,
-    advice: say`Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
+    advice: `Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
   };
 }
 
@@ -135,5 +135,5 @@ const unknownNote = (objects: readonly Subject[]): HealthNote => ({
   level: 'ok',
   objects,
   problem: `policies of equal priority may match ${joinNames(noteNames(objects))}; only the broker can match their keys or patterns`,
-  advice: say`Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
+  advice: `Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
 });

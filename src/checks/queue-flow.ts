@@ -1,6 +1,6 @@
 // Finds queues that drop messages, and queues that grow without a consumer.
 
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { printJson } from '../api/json.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { statisticsModeOf } from '../api/overview.js';
@@ -185,11 +185,11 @@ async function hasBinding(api: ManagementApi, vhost: string, exchange: string): 
   }
 }
 
-function keepAdvice({ queue: { vhost, name = '', policy }, deadLetterExchange: exchange }: Suspect): Text {
+function keepAdvice({ queue: { vhost, name = '', policy }, deadLetterExchange: exchange }: Suspect): string {
   if (exchange !== undefined)
     return lines(
-      say`To keep them, declare the exchange if it is missing: ${commandToType('declare_exchange', [exchange], { vhost, type: 'fanout' })}`,
-      say`Then bind a queue: ${commandToType('declare_binding', [], { vhost, source: exchange, destination: 'QUEUE' })}`,
+      `To keep them, declare the exchange if it is missing: ${commandToType('declare_exchange', [exchange], { vhost, type: 'fanout' })}`,
+      `Then bind a queue: ${commandToType('declare_binding', [], { vhost, source: exchange, destination: 'QUEUE' })}`,
     );
   const definition = printJson({ 'dead-letter-exchange': 'EXCHANGE' });
   // A second policy would replace the present one.
@@ -199,7 +199,7 @@ function keepAdvice({ queue: { vhost, name = '', policy }, deadLetterExchange: e
         vhost,
         'apply-to': 'queues',
       });
-  return say`To keep them, name an exchange that has a queue: ${command}`;
+  return `To keep them, name an exchange that has a queue: ${command}`;
 }
 
 function unconsumedOutcome(queues: readonly Queue[], limits: Thresholds): Outcome {
@@ -217,8 +217,8 @@ function unconsumedOutcome(queues: readonly Queue[], limits: Thresholds): Outcom
     objects: queueSubjects(sorted),
     problem: `queues grow and have no consumer: ${joinNames(shown)}`,
     advice: lines(
-      say`Start their consumers. If these run, see whether the broker refuses them: ${commandToType('doctor')}`,
-      say`See who publishes: ${publishers}`,
+      `Start their consumers. If these run, see whether the broker refuses them: ${commandToType('doctor')}`,
+      `See who publishes: ${publishers}`,
     ),
   });
 }

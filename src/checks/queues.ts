@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { type Queue, queueItems, queueItemsWithDown } from '../api/queues.js';
@@ -186,10 +186,10 @@ function thresholdFindings(
 
 const advice = {
   'queue-length': () =>
-    say`They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers', [], { 'all-vhosts': true })}`,
+    `They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers', [], { 'all-vhosts': true })}`,
   unacknowledged: () =>
     lines(
-      say`Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
+      `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
       'Let them acknowledge each message, and give them a prefetch. Restarting a stuck consumer returns its messages to the queue.',
     ),
 } as const;
@@ -214,7 +214,7 @@ export function leaderlessFinding(queues: readonly QueueId[]): HealthFinding {
     level: 'critical',
     objects: queueSubjects([...byName.values()]),
     problem: `queues without a leader, or down: ${joinNames([...byName.keys()])}`,
-    advice: say`Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
+    advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
   };
 }
 
@@ -294,7 +294,7 @@ function missingQueues(queues: readonly Queue[], { vhost, names: wanted }: Named
       level: 'critical',
       objects,
       problem: `${joinNames(names)} ${names.length === 1 ? 'does' : 'do'} not exist`,
-      advice: say`Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
+      advice: `Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
     },
   ];
 }
@@ -306,28 +306,28 @@ function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: Nam
   const few = queues.filter(({ consumers }) => typeof consumers === 'number' && consumers < minConsumers);
   const unknown = queues.filter(({ consumers }) => typeof consumers !== 'number');
   const count = ({ consumers }: Queue) => (consumers === 0 ? 'none' : `${consumers} of ${minConsumers}`);
-  const list = say`List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
+  const list = `List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
   const findings: readonly HealthFinding[] = [
     {
       check: 'consumers',
       level: 'critical',
       objects: subjects(few),
       problem: joinNames(few.map((queue) => `${label(queue)} has ${count(queue)}`)),
-      advice: say`Start the applications that consume from these queues. ${list}`,
+      advice: `Start the applications that consume from these queues. ${list}`,
     },
     {
       check: 'consumers',
       level: 'warning',
       objects: subjects(unknown),
       problem: `the server reports no count for ${joinNames(unknown.map(label))}`,
-      advice: say`The queue is new or down, or the server keeps no statistics. ${list}`,
+      advice: `The queue is new or down, or the server keeps no statistics. ${list}`,
     },
   ];
   return findings.filter(({ objects = [] }) => objects.length > 0);
 }
 
 function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly HealthFinding[] {
-  const grant = say`The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
+  const grant = `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
   // 4.3 also answers 404 to a user without access.
   if (error instanceof NotFound)
     return [
@@ -336,7 +336,7 @@ function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly Heal
         level: 'critical',
         objects: queuesIn(vhost, names),
         problem: `the virtual host ${vhost} does not exist, or the user has no access to it`,
-        advice: say`Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
+        advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
       },
     ];
   const advice = error instanceof NotPermitted ? grant : 'Try again, with a longer --timeout if the node is busy.';

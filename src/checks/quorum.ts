@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
@@ -42,7 +42,7 @@ export async function checkQuorum(
   }
   if (degraded.length > 0) {
     const problem = `queues would lose their majority without this node: ${joinNames(queueNames(degraded))}`;
-    const advice = say`Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
+    const advice = `Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
     found.push({ ...finding, lasting: 'transient', objects: queueSubjects(degraded), problem, advice });
   }
   return found;
@@ -179,7 +179,7 @@ export function metadataStoreFinding(name: string, problem: string): HealthFindi
     level: 'critical',
     node: name,
     problem: `the metadata store is unhealthy: ${problem}`,
-    advice: say`A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
+    advice: `A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
   };
 }
 

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, containerOfNode, lines, say, startAdvice, type Text } from '../advice.js';
+import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
 import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { asUnknown, NotPermitted, TimedOut } from '../errors.js';
 import { areUsedUp, describeUsedUp, readDescriptors } from './descriptors.js';
@@ -80,7 +80,7 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
       ...finding,
       problem: `does not answer: ${reason}`,
       advice: lines(
-        say`Check whether it is running: ${commandToType('doctor', [member.name])}`,
+        `Check whether it is running: ${commandToType('doctor', [member.name])}`,
         member.problem?.hint,
         nodes.length > 1 && nodes.every(isRefused) && !containerOfNode(member.name) && stoppedClusterAdvice(),
       ),
@@ -92,7 +92,7 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
 const isRefused = ({ problem }: NodeAnswers): boolean => problem instanceof ApiUnavailable && problem.why === 'refused';
 
 /** A stopped cluster cannot say which run stopped it. start-cluster reads that on the machines. */
-const stoppedClusterAdvice = (): Text => say`If all nodes are stopped, start them: ${commandToType('start-cluster')}`;
+const stoppedClusterAdvice = (): string => `If all nodes are stopped, start them: ${commandToType('start-cluster')}`;
 
 const loginAdvice = 'Its users differ from those of the other nodes: check that it is in the same cluster.';
 
@@ -117,8 +117,8 @@ function runningButUnreachable(
   }
   const isShut = problem instanceof ApiUnavailable && problem.why === 'refused' && listens;
   const advice = isShut
-    ? say`Its peers report the listener. Either a firewall on its machine blocks the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
-    : (problem?.hint ?? say`Check its log: ${commandToType('log_tail', [], { node: name })}`);
+    ? `Its peers report the listener. Either a firewall on its machine blocks the port, or its listeners are suspended: ${commandToType('resume_listeners', [], { node: name })}`
+    : (problem?.hint ?? `Check its log: ${commandToType('log_tail', [], { node: name })}`);
   return { ...finding, problem: `is running according to its peers, but does not answer: ${reason}`, advice };
 }
 
@@ -148,10 +148,10 @@ const killArgv = (node: string) => [
 ];
 
 /** Advice for a hanging broker. The other nodes answer again once they consider it down. */
-export const hangingAdvice = (node: string): Text =>
+export const hangingAdvice = (node: string): string =>
   lines(
-    say`Check whether the machine is busy: ${commandOnMachine(node, containerOfNode(node) ? ['top', '-b', '-n', '1'] : ['top'])}`,
-    say`If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
+    `Check whether the machine is busy: ${commandOnMachine(node, containerOfNode(node) ? ['top', '-b', '-n', '1'] : ['top'])}`,
+    `If the broker itself hangs, kill it: ${commandOnMachine(node, killArgv(node))}`,
     startAdvice(node, 'Then start it'),
     'The other nodes answer again once they consider it down (net_ticktime, about a minute).',
   );

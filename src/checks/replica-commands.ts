@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 
 /** A quorum queue or a stream, and the nodes that have a replica of it. */
@@ -13,29 +13,30 @@ export interface Replicated {
 export const maxAdvisedCommands = 5;
 
 /** Gives a node a replica of this queue or stream. */
-export const replicaCommand = ({ name, vhost, type }: Omit<Replicated, 'members'>, node: string): Text =>
+export const replicaCommand = ({ name, vhost, type }: Omit<Replicated, 'members'>, node: string): string =>
   type === 'stream'
     ? commandToType('add_replica', [name, node], { vhost })
     : commandToType('add_member', [name, node], { vhost });
 
 /** Gives a node a replica of every quorum queue. The equivalent for streams exists only since 4.2.3. */
-export const growCommand = (node: string): Text => commandToType('grow', [node, 'all']);
+export const growCommand = (node: string): string => commandToType('grow', [node, 'all']);
 
 /** Gives a node a replica of every quorum queue and every stream. */
-export const allReplicasCommand = (node: string): Text => commandToType('add-node', [node], { 'with-replicas': true });
+export const allReplicasCommand = (node: string): string =>
+  commandToType('add-node', [node], { 'with-replicas': true });
 
 /**
  * Advises how to give these queues and streams three replicas, or one per node in a smaller cluster: a line of text,
  * then commands. Replicas on former members are removed first, because they count towards the majority.
  */
-export function replicaAdvice(queues: readonly Replicated[], nodes: readonly string[]): readonly Text[] {
+export function replicaAdvice(queues: readonly Replicated[], nodes: readonly string[]): readonly string[] {
   const commands = [...removals(queues, nodes), ...additions(queues, nodes)];
   if (commands.length === 0) {
-    return ['Every node has a replica of them already. To add a node:', say`  ${commandToType('add-node', ['NODE'])}`];
+    return ['Every node has a replica of them already. To add a node:', `  ${commandToType('add-node', ['NODE'])}`];
   }
   return [
     'To give them more replicas:',
-    ...commands.slice(0, maxAdvisedCommands).map((line) => say`  ${line}`),
+    ...commands.slice(0, maxAdvisedCommands).map((line) => `  ${line}`),
     ...(commands.length > maxAdvisedCommands ? ['  and likewise for the others'] : []),
   ];
 }
@@ -54,7 +55,7 @@ export const withMembers = (
     return { name, vhost, type: found?.type ?? type, members: found?.members ?? nodes };
   });
 
-function removals(queues: readonly Replicated[], nodes: readonly string[]): readonly Text[] {
+function removals(queues: readonly Replicated[], nodes: readonly string[]): readonly string[] {
   const commands = queues.flatMap(({ name, vhost, type, members }) =>
     members
       .filter((node) => !nodes.includes(node))
@@ -62,11 +63,11 @@ function removals(queues: readonly Replicated[], nodes: readonly string[]): read
         type === 'stream' ? commandToType('delete_replica', [name, gone], { vhost }) : commandToType('shrink', [gone]),
       ),
   );
-  return [...new Map(commands.map((command) => [String(command), command])).values()];
+  return [...new Set(commands)];
 }
 
 /** One command for each node that gets replicas. */
-function additions(queues: readonly Replicated[], nodes: readonly string[]): readonly Text[] {
+function additions(queues: readonly Replicated[], nodes: readonly string[]): readonly string[] {
   const wanted = queues.map((queue) => {
     const free = nodes.filter((node) => !queue.members.includes(node));
     const has = nodes.length - free.length;

@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode, lines, say, type Text } from '../advice.js';
+import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
@@ -64,14 +64,14 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
   memory: (node) => ({
     problem: 'has a memory alarm: publishers are blocked in the whole cluster',
     advice: lines(
-      say`See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
-      say`Let consumers catch up, purge queues, or raise the limit: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
+      `See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
+      `Let consumers catch up, purge queues, or raise the limit: ${commandToType('set_vm_memory_high_watermark', ['FRACTION'], { node })}`,
     ),
   }),
   disk: (node) => ({
     problem: 'has a disk alarm: publishers are blocked in the whole cluster',
     advice: lines(
-      say`Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
+      `Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
       'Do not delete files in its data directory: that damages the queues.',
     ),
   }),
@@ -108,7 +108,7 @@ interface Measure {
   of(row: ClusterNode): number | undefined;
   readonly keepsFraction?: boolean;
   problem(value: string): string;
-  advice(node: string): Text;
+  advice(node: string): string;
 }
 
 function measureMembers({ nodes, limits }: Snapshot, measures: readonly Measure[]): Outcome {
@@ -130,7 +130,7 @@ const usage: readonly Measure[] = [
     of: (row) => percent(row.mem_used, row.mem_limit),
     problem: (value) => `uses ${value} % of its memory limit`,
     advice: (node) =>
-      say`At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
+      `At 100 % publishers are blocked. See what uses it: ${commandToType('memory_breakdown', [], { node })}`,
   },
   {
     check: 'disk',
@@ -150,10 +150,10 @@ const usage: readonly Measure[] = [
 const percent = (used: number | undefined, limit: number | undefined): number | undefined =>
   used === undefined || limit === undefined || limit <= 0 ? undefined : (used / limit) * 100;
 
-const churn = (kind: 'connection' | 'channel', listCommand: Text): Measure => ({
+const churn = (kind: 'connection' | 'channel', listCommand: string): Measure => ({
   check: `${kind}-churn`,
   of: (row) => row[`${kind}_created_details`]?.rate,
   keepsFraction: true,
   problem: (value) => `has ${value} new ${kind}s a second`,
-  advice: () => say`Clients should keep their ${kind}s open. List them: ${listCommand}`,
+  advice: () => `Clients should keep their ${kind}s open. List them: ${listCommand}`,
 });

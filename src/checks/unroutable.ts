@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { type Channel, type Connection, channelItems } from '../api/connections.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { statisticsModeOf } from '../api/overview.js';
@@ -85,14 +85,14 @@ async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNo
 
 function adviceFor(exchange: { readonly vhost: string; readonly name: string } | undefined) {
   if (exchange === undefined)
-    return say`Compare the routing keys of the publisher with the bindings: ${commandToType('list_bindings', [], { 'all-vhosts': true })}`;
+    return `Compare the routing keys of the publisher with the bindings: ${commandToType('list_bindings', [], { 'all-vhosts': true })}`;
   const { vhost, name } = exchange;
   if (name === '')
-    return say`The routing key must be the name of a queue: ${commandToType('list_queues', ['name'], { vhost })}`;
+    return `The routing key must be the name of a queue: ${commandToType('list_queues', ['name'], { vhost })}`;
   const columns = ['source_name', 'routing_key', 'destination_name'];
   return lines(
-    say`Compare the routing keys of the publisher with the bindings: ${commandToType('list_bindings', columns, { vhost, filter: `source_name=${name}` })}`,
-    say`Add a missing one: ${commandToType('declare_binding', [], { vhost, source: name, destination: 'QUEUE', 'routing-key': 'KEY' })}`,
+    `Compare the routing keys of the publisher with the bindings: ${commandToType('list_bindings', columns, { vhost, filter: `source_name=${name}` })}`,
+    `Add a missing one: ${commandToType('declare_binding', [], { vhost, source: name, destination: 'QUEUE', 'routing-key': 'KEY' })}`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { commandToType, say, usesContainers } from '../advice.js';
+import { commandToType, usesContainers } from '../advice.js';
 import { compareVersions } from '../versions/capabilities.js';
 import { type HealthFinding, type Outcome, outcome, subjectsNamed } from './finding.js';
 import type { Snapshot } from './snapshot.js';
@@ -42,10 +42,10 @@ function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonl
       problem: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
       advice:
         product === 'rabbitmq'
-          ? say`Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
+          ? `Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
           : usesContainers()
             ? 'Give all of them the same image.'
-            : say`Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
+            : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
     },
   ];
 }

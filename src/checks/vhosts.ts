@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { CheckFailed } from '../errors.js';
@@ -47,10 +47,10 @@ function findingsOf(name: string, down: readonly string[]): readonly HealthFindi
       objects: subjectsNamed('vhost', down),
       problem: `virtual hosts are down: ${joinNames(down)}`,
       advice: lines(
-        say`To find the cause: ${commandToType('log_tail', [], { node: name })}`,
+        `To find the cause: ${commandToType('log_tail', [], { node: name })}`,
         ...down
           .slice(0, 5)
-          .map((vhost) => say`Start it again: ${commandToType('restart_vhost', [], { node: name, vhost })}`),
+          .map((vhost) => `Start it again: ${commandToType('restart_vhost', [], { node: name, vhost })}`),
       ),
     },
   ];

@@ -67,7 +67,7 @@ export function commandsOfTool(tool: Tool, table: CommandTable): CommandTable {
     elsewhere: (name) => {
       const known = table.names.find((one) => one === name || one.endsWith(` ${name}`));
       const owner = known === undefined ? undefined : table.describe(known)?.tool;
-      return owner === undefined ? known && String(commandToType(known)) : `${owner} ${name}`;
+      return owner === undefined ? known && commandToType(known) : `${owner} ${name}`;
     },
     names: [...fullNames.keys()],
     describe: (name) => {

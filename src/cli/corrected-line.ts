@@ -36,7 +36,7 @@ export function lineToRetype(name: string, words: readonly string[]): string | u
     redactedLine(['rabbitmqctl', name, ...words]).includes('***')
   )
     return undefined;
-  return String(commandHere([programName(), ...displayedCommandName(name).split(' '), ...words]));
+  return commandHere([programName(), ...displayedCommandName(name).split(' '), ...words]);
 }
 
 export const asArguments = (args: readonly string[]): readonly string[] =>

@@ -62,7 +62,7 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
         },
       );
     }
-    await revokeCreatorPermissions(cluster.api, args.vhost, { creator, clear: String(clear) });
+    await revokeCreatorPermissions(cluster.api, args.vhost, { creator, clear: clear });
     return nothing;
   }
 }

@@ -1,6 +1,6 @@
 // Reports what an import really did: the server stops at a refused object, and is silent about those that it skips.
 
-import { type Advice, commandHere, commandsIn, commandToType } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { isServerError } from '../cluster/fallback.js';
 import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
@@ -108,14 +108,13 @@ const fetchAfterImport = ({ api, objects, signal }: FinishedImport): Promise<Def
     throw error;
   });
 
-function dryRunCommand({ file, vhost, format, omitsLinks }: FinishedImport): Advice {
-  const command = commandToType('import_definitions', [file], {
+function dryRunCommand({ file, vhost, format, omitsLinks }: FinishedImport): string {
+  return commandToType('import_definitions', [file], {
     vhost,
     ...(format === 'erlang' && { format }),
     'omit-links': omitsLinks,
+    // Advice omits the usual default virtual host, but this command has no default.
+    ...(vhost === '/' && { p: vhost }),
     'dry-run': true,
   });
-  // Advice omits the usual default virtual host, but this command has no default.
-  const argv = commandsIn(command).flatMap((one) => one.argv);
-  return vhost === '/' ? commandHere(argv.toSpliced(argv.indexOf('--dry-run'), 0, '-p', '/')) : command;
 }

@@ -1,4 +1,4 @@
-import { type Advice, commandToType } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { type Fields, importDefinitions, rewriteList } from '../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
@@ -171,5 +171,5 @@ export const tooLargeError = (sizes?: string, cause?: Error): DataError =>
     cause,
   });
 
-export const importOnNodeCommand = (): Advice =>
+export const importOnNodeCommand = (): string =>
   commandToType('on-node', ['rabbitmqctl', 'import_definitions', 'FILE'], { node: 'NODE' });

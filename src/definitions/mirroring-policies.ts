@@ -1,7 +1,7 @@
 // RabbitMQ 4 refuses ha-* keys. These keys also keep a policy away from quorum queues and streams, so removing only
 // them can give those queues a length limit or a TTL, which deletes messages.
 
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { consumerItems } from '../api/connections.js';
 import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
@@ -163,15 +163,15 @@ export function withoutMirroring(
 }
 
 /** Returns lines with the commands that end mirroring in each policy that has no queue left to convert. */
-export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version: string): readonly Text[] {
+export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version: string): readonly string[] {
   return found
     .filter(({ convertible }) => convertible.length === 0)
-    .flatMap((one): readonly Text[] => {
+    .flatMap((one): readonly string[] => {
       const title = `The ${policyName(one)} still has ha-mode, which RabbitMQ 4 refuses.`;
       const kept = one.replacements.some((policy) => policy['apply-to'] === 'classic_queues');
       if (kept && !hasFeature(version, 'policies_by_queue_type')) {
         return [
-          say`${title} Keep it until 3.12, which can limit its other keys to classic queues. Then get the commands from: ${commandToType('migrate-queues plan')}`,
+          `${title} Keep it until 3.12, which can limit its other keys to classic queues. Then get the commands from: ${commandToType('migrate-queues plan')}`,
         ];
       }
       const effects = [
@@ -189,7 +189,7 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
           : []),
         one.replacements.length > 0 ? 'To end mirroring and keep its other effects:' : 'To remove it:',
       ];
-      return [[title, ...effects].join(' '), ...commandsFor(one).map((line) => say`  ${line}`), ...gainWarnings([one])];
+      return [[title, ...effects].join(' '), ...commandsFor(one).map((line) => `  ${line}`), ...gainWarnings([one])];
     });
 }
 
@@ -228,7 +228,7 @@ export async function endMirroring(
 }
 
 /** The policy for exchanges comes first, so that they are never without their keys. */
-function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): readonly Text[] {
+function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): readonly string[] {
   const writes = replacements.toReversed().map((replacement) => {
     const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
     const [keys, priority] = [printJson(definition), String(policy.priority)];

@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a node that is stopped, waits, or fails to boot.
 
-import { commandToType, containerOfNode, lines, say, startAdvice, type Text } from '../advice.js';
+import { commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
 import type { DeadContainer } from '../checks/container.js';
 import { goneForGoodAdvice } from '../checks/lost-majority.js';
 import type { StaleName } from '../checks/own-name.js';
@@ -28,14 +28,14 @@ export function waiting({ name }: NodeFacts, khepri: boolean, { all, running, st
   }
   if (stopped.length < all.length) {
     const unknown = all.filter((other) => !stopped.includes(other));
-    const advice = say`Find out what keeps them down: ${commandToType('doctor', unknown)}${noForce}`;
+    const advice = `Find out what keeps them down: ${commandToType('doctor', unknown)}${noForce}`;
     return { ...incident, evidence: [why], advice };
   }
   return {
     ...incident,
     remedy: 'start-cluster',
     evidence: [why, `${subject(stopped, 'is', 'are')} stopped.`],
-    advice: say`Start them in the right order: ${commandToType('start-cluster')}${noForce}`,
+    advice: `Start them in the right order: ${commandToType('start-cluster')}${noForce}`,
   };
 }
 
@@ -55,7 +55,7 @@ export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop
   reason,
   evidence: bootLoop ? ['systemd restarts it again and again.'] : [],
   problem: `is down, and its last start failed${reason === undefined ? '' : `: ${reason}`}`,
-  advice: say`See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.engine.scheduler ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
+  advice: `See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.engine.scheduler ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
 });
 
 export const staleName = ({ name }: NodeFacts, { problem, advice }: StaleName): Incident => ({
@@ -71,7 +71,7 @@ export function deadContainer({ name }: NodeFacts, { phase, problem, reason, adv
   if (phase === 'failed' || phase === 'blocked') return { ...incident, cause: 'boot-failure' };
   if (phase === 'starting') return { ...incident, cause: 'starting' };
   // `health` keeps its own message for a stopped node.
-  return { ...incident, cause: 'stopped', problem: 'is stopped', advice: say`Its ${problem}.\n${advice}` };
+  return { ...incident, cause: 'stopped', problem: 'is stopped', advice: `Its ${problem}.\n${advice}` };
 }
 
 export function damagedData(
@@ -99,7 +99,7 @@ export function damagedData(
       : 'If there are none, restore its data from a backup.';
     return {
       ...incident,
-      advice: say`${warning}\nA repair needs other members that run and have a majority: start any that are stopped.\n${last}`,
+      advice: `${warning}\nA repair needs other members that run and have a majority: start any that are stopped.\n${last}`,
     };
   }
   const command = commandToType('repair-node', [name]);
@@ -107,9 +107,9 @@ export function damagedData(
     return {
       ...incident,
       remedy: 'rejoin',
-      advice: say`${warning}\nTo move all its data aside, its classic queues too, and join it again: ${command}`,
+      advice: `${warning}\nTo move all its data aside, its classic queues too, and join it again: ${command}`,
     };
-  const advice = say`${warning}\nTo rebuild its replicas from the others, and keep its classic queues: ${command}`;
+  const advice = `${warning}\nTo rebuild its replicas from the others, and keep its classic queues: ${command}`;
   return { ...incident, remedy: 'rebuild-all', advice };
 }
 
@@ -118,7 +118,7 @@ export const applicationStopped = ({ name }: NodeFacts): Incident => ({
   cause: 'application-stopped',
   problem: 'is down: its Erlang runtime runs, but the RabbitMQ application is stopped',
   evidence: ['It has not paused itself.'],
-  advice: say`Find out who stopped it, then start it: ${commandToType('start_app', [], { node: name })}`,
+  advice: `Find out who stopped it, then start it: ${commandToType('start_app', [], { node: name })}`,
 });
 
 export const starting = ({ name }: NodeFacts): Incident => ({
@@ -126,7 +126,7 @@ export const starting = ({ name }: NodeFacts): Incident => ({
   cause: 'starting',
   problem: 'is down, and its broker is starting',
   evidence: [],
-  advice: say`Wait until it has started: ${containerOfNode(name) ? commandToType('await_startup', [], { node: name }) : commandToType('start-node', [name])}`,
+  advice: `Wait until it has started: ${containerOfNode(name) ? commandToType('await_startup', [], { node: name }) : commandToType('start-node', [name])}`,
 });
 
 export function stopped(
@@ -138,20 +138,20 @@ export function stopped(
   const incident = { node: name, cause: 'stopped', problem: 'is stopped' } as const;
   const evidence = [`Its service is ${service}, and it has no process.`];
   const start = hasCluster
-    ? say`Start it: ${commandToType('start-node', [name])}\n${ifGone(name, minority)}`
-    : say`Too few members run. Start the nodes in the right order: ${commandToType('start-cluster')}\nOr examine this one first: ${commandToType('doctor', [name])}`;
+    ? `Start it: ${commandToType('start-node', [name])}\n${ifGone(name, minority)}`
+    : `Too few members run. Start the nodes in the right order: ${commandToType('start-cluster')}\nOr examine this one first: ${commandToType('doctor', [name])}`;
   if (data !== undefined)
     return { ...incident, evidence, advice: start, remedy: hasCluster ? 'start' : 'start-cluster' };
-  const advice = say`It has no data in ${directory}. If that disk is not mounted, mount it first, or the node starts empty.\n${start}`;
+  const advice = `It has no data in ${directory}. If that disk is not mounted, mount it first, or the node starts empty.\n${start}`;
   return { ...incident, evidence, advice };
 }
 
-const ifGone = (name: string, minority: Side | undefined): Text =>
+const ifGone = (name: string, minority: Side | undefined): string =>
   minority === undefined
-    ? say`If it never comes back: ${commandToType('remove-node', [name])}`
+    ? `If it never comes back: ${commandToType('remove-node', [name])}`
     : goneForGoodAdvice(minority.names, minority.members);
 
-const blindAdvice = (name: string, minority: Side | undefined): Text =>
+const blindAdvice = (name: string, minority: Side | undefined): string =>
   lines(
     'Do not use start_app, force_boot or reset before you know.',
     startAdvice(name, 'Start it, which checks its machine first'),
@@ -166,7 +166,7 @@ export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers:
       cause: 'unclear',
       problem: `answers, but refuses the login that ${subject(peers, 'accepts', 'accept')}, and is down for them`,
       evidence: [`It has other users, so it may have lost its data. ${without} for certain.`],
-      advice: say`Do not reset it before you know. Examine it from a machine with ${containerOfNode(name) ? 'access to its container' : 'SSH access'}: ${commandToType('doctor', [name])}`,
+      advice: `Do not reset it before you know. Examine it from a machine with ${containerOfNode(name) ? 'access to its container' : 'SSH access'}: ${commandToType('doctor', [name])}`,
     };
   }
   return {
@@ -187,5 +187,5 @@ export const unexplained = ({ name, machine }: NodeFacts, minority?: Side): Inci
       ? 'Its machine has no process or service of this node.'
       : 'Its process runs, but does not tell the node tool what it is doing.',
   ],
-  advice: say`Examine it: ${commandToType('doctor', [name])}\n${blindAdvice(name, minority)}`,
+  advice: `Examine it: ${commandToType('doctor', [name])}\n${blindAdvice(name, minority)}`,
 });

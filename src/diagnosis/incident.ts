@@ -1,4 +1,4 @@
-import { lines, type Text } from '../advice.js';
+import { lines } from '../advice.js';
 import type { Finding } from '../checks/finding.js';
 
 /** docs/incidents.md has a section for each. */
@@ -37,7 +37,7 @@ export interface Incident extends Omit<Finding<string>, 'level'> {
   readonly reason?: string | undefined;
   /** The facts behind the problem, a sentence each. */
   readonly evidence: readonly string[];
-  readonly advice: Text;
+  readonly advice: string;
   /** Absent if a person must act, or if the evidence is unclear. */
   readonly remedy?: Remedy;
   /** A start would fail, start another node, or split the cluster. */
@@ -48,4 +48,4 @@ export interface Incident extends Omit<Finding<string>, 'level'> {
 export const concernsCluster = ({ cause }: Incident): boolean => !plainCauses.some((plain) => plain === cause);
 
 /** The evidence and the advice, for the lines below the problem. */
-export const explanation = ({ evidence, advice }: Incident): Text => lines(...evidence, advice);
+export const explanation = ({ evidence, advice }: Incident): string => lines(...evidence, advice);

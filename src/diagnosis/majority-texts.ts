@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a cluster without a majority, and the nodes that it has given up.
 
-import { commandOnMachine, commandToType, containerOfNode, lines, say, startAdvice } from '../advice.js';
+import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
 import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
 import { hasBroker, type NodeFacts, runs, usesKhepri } from './facts.js';
@@ -32,7 +32,7 @@ export const unreached = ({ name, unseen: reason }: NodeFacts, survivor: string,
   cause: 'unreached',
   problem: `is down, and its machine cannot be checked. Without it, ${survivor} has no majority`,
   evidence: reason === undefined ? [] : [`${containerOfNode(name) ? 'Its engine' : 'SSH'} reports: ${reason}`],
-  advice: say`Bring its machine back if you can, because that loses nothing.\n${goneForGoodAdvice([survivor], members)}`,
+  advice: `Bring its machine back if you can, because that loses nothing.\n${goneForGoodAdvice([survivor], members)}`,
 });
 
 export function givenUp(node: NodeFacts, survivor: string): Incident {
@@ -52,8 +52,8 @@ export function givenUp(node: NodeFacts, survivor: string): Incident {
       `With its old data, it forms a second cluster with the same queues. With the Erlang cookie of ${survivor}, it also erases confirmed messages there.`,
     ],
     advice: lines(
-      isUp && say`Keep clients away from it, and stop it, ${stop}`,
-      say`To move its data aside and join it again${machine === undefined && !isUp ? ', once its machine is back' : ''}: ${rejoin}`,
+      isUp && `Keep clients away from it, and stop it, ${stop}`,
+      `To move its data aside and join it again${machine === undefined && !isUp ? ', once its machine is back' : ''}: ${rejoin}`,
       'If it is meant to be gone, erase its disk and remove it from the config file.',
     ),
   };
@@ -64,5 +64,5 @@ export const stoppedSurvivor = ({ name }: NodeFacts): Incident => ({
   cause: 'stopped',
   problem: 'is stopped',
   evidence: ['It has given up the other nodes.'],
-  advice: say`Start only this node: ${commandToType('start-node', [name])}`,
+  advice: `Start only this node: ${commandToType('start-node', [name])}`,
 });

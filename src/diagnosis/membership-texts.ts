@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a node whose data, name or members are not those of its cluster.
 
-import { commandOnMachine, commandToType, containerOfNode, lines, say, type Text } from '../advice.js';
+import { commandOnMachine, commandToType, containerOfNode, lines } from '../advice.js';
 import { strayAdvice, strayMessage } from '../checks/cluster-id.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
@@ -8,8 +8,8 @@ import { type MachineFacts, type NodeFacts, runs } from './facts.js';
 import type { Incident } from './incident.js';
 import { and, type Names, subject } from './phrases.js';
 
-const rejoinAdvice = (name: string): Text =>
-  say`If it is meant to be gone, keep it stopped and remove it from the config file.\nTo move its data aside and join it again: ${commandToType('repair-node', [name])}`;
+const rejoinAdvice = (name: string): string =>
+  `If it is meant to be gone, keep it stopped and remove it from the config file.\nTo move its data aside and join it again: ${commandToType('repair-node', [name])}`;
 
 export const forgotten = ({ name }: NodeFacts, peers: Names): Incident => ({
   node: name,
@@ -18,7 +18,7 @@ export const forgotten = ({ name }: NodeFacts, peers: Names): Incident => ({
   forbidsStart: true,
   problem: 'was removed from the cluster while it was away, and cannot boot with its old data',
   evidence: [`Its data has the id of this cluster, but ${subject(peers, 'does', 'do')} not list it as a member.`],
-  advice: say`Starting it or waiting does not help.\n${rejoinAdvice(name)}`,
+  advice: `Starting it or waiting does not help.\n${rejoinAdvice(name)}`,
 });
 
 /** With Khepri, no file of a stopped node lists its members, and a reset leaves the cluster's id in the Raft log. */
@@ -43,7 +43,7 @@ export const disowned = ({ name }: NodeFacts, peers: Names, data: 'same' | 'diff
         'The cluster ids could not be read, so rabbitctl cannot tell whether they removed it or lost their data.',
     }[data],
   ],
-  advice: say`Do not reset it: it may have the only copy of your data. Check whether they have your queues: ${commandToType('list_queues', [], { node: peers[0], 'all-vhosts': true })}`,
+  advice: `Do not reset it: it may have the only copy of your data. Check whether they have your queues: ${commandToType('list_queues', [], { node: peers[0], 'all-vhosts': true })}`,
 });
 
 export const empty = (node: NodeFacts, peers: Names): Incident => ({
@@ -55,7 +55,7 @@ export const empty = (node: NodeFacts, peers: Names): Incident => ({
     `${subject(peers, 'lists', 'list')} it as a member, but it lists only itself.`,
     `Its data in ${node.machine?.directory} has another cluster id than theirs.`,
   ],
-  advice: say`If the old data still exists, as on a disk that is not mounted, stop the node and put the data back.\nOtherwise, join it again: ${commandToType('repair-node', [node.name])}`,
+  advice: `If the old data still exists, as on a disk that is not mounted, stop the node and put the data back.\nOtherwise, join it again: ${commandToType('repair-node', [node.name])}`,
 });
 
 export const stray = ({ name }: NodeFacts): Incident => ({
@@ -76,7 +76,7 @@ export const alone = ({ name, unseen }: NodeFacts, peers: Names, isSameData: boo
       ? 'Its data has the id of this cluster: it has probably removed the others.'
       : `It was reset, or it has removed the others. rabbitctl cannot tell which without the cluster ids on the machines${unseen === undefined ? '' : ` (${unseen})`}.`,
   ],
-  advice: say`Find out which side has your data before you stop a node: ${commandToType('cluster_status', [], { node: name })}`,
+  advice: `Find out which side has your data before you stop a node: ${commandToType('cluster_status', [], { node: name })}`,
 });
 
 export function renamed({ name }: NodeFacts, { hostNames, others, directory }: MachineFacts): Incident {
@@ -93,10 +93,10 @@ export function renamed({ name }: NodeFacts, { hostNames, others, directory }: M
     advice: containerOfNode(name)
       ? `Create its container again, with the same volume and the host name ${hostOf(name)}.`
       : lines(
-          twin !== undefined && say`Stop that node, ${commandOnMachine(name, ['systemctl', 'stop', brokerUnit])}`,
-          say`Restore the host name, ${commandOnMachine(name, ['hostnamectl', 'set-hostname', hostOf(name)])}`,
+          twin !== undefined && `Stop that node, ${commandOnMachine(name, ['systemctl', 'stop', brokerUnit])}`,
+          `Restore the host name, ${commandOnMachine(name, ['hostnamectl', 'set-hostname', hostOf(name)])}`,
           `Or keep the new host name, and set NODENAME=${name} in /etc/rabbitmq/rabbitmq-env.conf. ${hostOf(name)} must still resolve.`,
-          say`Then start it: ${commandToType('start-node', [name])}`,
+          `Then start it: ${commandToType('start-node', [name])}`,
         ),
   };
 }

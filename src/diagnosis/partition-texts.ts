@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a node that is paused, cut off or partitioned.
 
-import { commandToType, containerOfNode, lines, say, startAdvice, type Text } from '../advice.js';
+import { commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
 import { type NodeFacts, usesKhepri } from './facts.js';
 import type { Incident } from './incident.js';
 import { and, type Names, networkAdvice, subject } from './phrases.js';
@@ -11,7 +11,7 @@ export const paused = ({ name }: NodeFacts, unreached: Names): Incident => ({
   forbidsStart: true,
   problem: `has paused itself, because it is in a minority${unreached.length === 0 ? '' : `: it cannot reach ${and(unreached)}`}`,
   evidence: ['Its Erlang runtime runs, and has stopped RabbitMQ as cluster_partition_handling demands.'],
-  advice: say`Do not start it: it would run alone and split the cluster. It resumes by itself when it reaches the others.\n${networkAdvice(name)}`,
+  advice: `Do not start it: it would run alone and split the cluster. It resumes by itself when it reaches the others.\n${networkAdvice(name)}`,
 });
 
 export const pausedWithoutPeers = (node: NodeFacts, stopped: Names): Incident => ({
@@ -41,7 +41,7 @@ export const partialPartition = ({ name }: NodeFacts, apart: Names): Incident =>
   cause: 'unclear',
   problem: `does not see ${and(apart)}, although another node sees both: the cluster is partly partitioned`,
   evidence: [],
-  advice: say`The nodes do not form two sides, so rabbitctl cannot tell which to restart.\n${networkAdvice(name)}`,
+  advice: `The nodes do not form two sides, so rabbitctl cannot tell which to restart.\n${networkAdvice(name)}`,
 });
 
 const sideLoses =
@@ -51,7 +51,7 @@ const divergence = (own: Names, peers: Names): string =>
   `The network works again, but Mnesia keeps two databases: one on ${and(own)}, one on ${and(peers)}.`;
 
 /** A node that starts while another of its side runs could take its tables from that side. */
-const restartLines = (side: Names): readonly Text[] =>
+const restartLines = (side: Names): readonly string[] =>
   (side.some(containerOfNode)
     ? [
         ...side.map((node) => commandToType('stop_app', [], { node })),
@@ -61,7 +61,7 @@ const restartLines = (side: Names): readonly Text[] =>
         ...side.map((name) => commandToType('stop-node', [name], { 'allow-unavailable-queues': true })),
         ...side.map((name) => commandToType('start-node', [name])),
       ]
-  ).map((line) => say`  ${line}`);
+  ).map((line) => `  ${line}`);
 
 export function partitioned({ name }: NodeFacts, own: Names, peers: Names): Incident {
   const incident = {
@@ -73,7 +73,7 @@ export function partitioned({ name }: NodeFacts, own: Names, peers: Names): Inci
   const loss = `The smaller side must restart. It loses ${sideLoses}.\nQuorum queues and streams of both sides keep every confirmed message.`;
   if (own.length > 1 || containerOfNode(name))
     return { ...incident, advice: lines(loss, 'Stop all its nodes before you start one:', ...restartLines(own)) };
-  const advice = say`${loss}\nTo list the losses and restart it: ${commandToType('repair-node', [name])}`;
+  const advice = `${loss}\nTo list the losses and restart it: ${commandToType('repair-node', [name])}`;
   return { ...incident, advice, remedy: 'restart' };
 }
 
@@ -83,7 +83,7 @@ export const stoppedApart = ({ name }: NodeFacts, peers: Names): Incident => ({
   remedy: 'restart',
   problem: `is stopped, and ran apart from ${and(peers)} until it stopped`,
   evidence: [`Its data says that no other node ran when it stopped, but ${subject(peers, 'runs', 'run')}.`],
-  advice: say`A start loses ${sideLoses}.\nTo list the losses, and to copy its data before the start: ${commandToType('repair-node', [name])}`,
+  advice: `A start loses ${sideLoses}.\nTo list the losses, and to copy its data before the start: ${commandToType('repair-node', [name])}`,
 });
 
 export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): Incident => ({
@@ -93,7 +93,7 @@ export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): In
   evidence: [divergence(own, peers)],
   advice: lines(
     `You must choose the side that restarts. It loses ${sideLoses}.`,
-    say`Compare the sides: ${commandToType('diff-definitions', [name, peers[0] ?? ''])}`,
+    `Compare the sides: ${commandToType('diff-definitions', [name, peers[0] ?? ''])}`,
     `Only if you give up the changes on ${and(own)}:`,
     ...restartLines(own),
   ),
@@ -106,7 +106,7 @@ export const manySides = ({ name }: NodeFacts, apart: Names): Incident => ({
   evidence: ['Mnesia keeps a database on each of more than two sides.'],
   advice: lines(
     `You must choose the side that stays. Each other side loses ${sideLoses}.`,
-    say`Compare the sides: ${commandToType('diff-definitions', [name, apart[0] ?? ''])}`,
+    `Compare the sides: ${commandToType('diff-definitions', [name, apart[0] ?? ''])}`,
     'Stop the nodes of all other sides before you start one.',
   ),
 });

@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 
 export type Names = readonly string[];
 
@@ -9,5 +9,5 @@ export const and = (names: Names): string =>
 export const subject = (names: Names, singular: string, plural: string): string =>
   `${and(names)} ${names.length === 1 ? singular : plural}`;
 
-export const networkAdvice = (node: string): Text =>
-  say`Repair the network: nodes need the ports 4369 and 25672 both ways, and the same Erlang cookie. To test them: ${commandToType('doctor', [node])}`;
+export const networkAdvice = (node: string): string =>
+  `Repair the network: nodes need the ports 4369 and 25672 both ways, and the same Erlang cookie. To test them: ${commandToType('doctor', [node])}`;

@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode, lines, say, type Text } from '../advice.js';
+import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { InspectedNode } from '../checks/connectivity.js';
 import { areUsedUp, describeUsedUp } from '../checks/descriptors.js';
 import { type Diagnosis, failure, warning } from '../checks/diagnosis.js';
@@ -87,18 +87,18 @@ function cookieDoubts(own: string | undefined, others: readonly InspectedNode[])
   return [different && `it differs on ${different}`, unknown && `it is unknown on ${unknown}`].filter(Boolean);
 }
 
-function restartLines(node: string, alike: readonly string[], isEveryNode: boolean): readonly Text[] {
+function restartLines(node: string, alike: readonly string[], isEveryNode: boolean): readonly string[] {
   const all = [node, ...alike];
   if (all.some(containerOfNode)) return [`To use the new cookie, restart these together: ${all.join(', ')}.`];
   if (alike.length === 0 || !isEveryNode)
     return [
       `To use the new cookie, restart the node${alike.length === 0 ? '' : `. It then cannot reach ${alike.join(', ')} until they restart too`}:`,
-      say`  ${commandToType('stop-node', [node])}`,
-      say`  ${commandToType('start-node', [node])}`,
+      `  ${commandToType('stop-node', [node])}`,
+      `  ${commandToType('start-node', [node])}`,
     ];
   return [
     'All nodes have this fault, and one that restarts alone cannot reach the others. The new cookie needs a full stop:',
-    ...all.map((name) => say`  ${commandToType('stop-node', [name], { 'allow-unavailable-queues': true })}`),
-    say`  ${commandToType('start-cluster')}`,
+    ...all.map((name) => `  ${commandToType('stop-node', [name], { 'allow-unavailable-queues': true })}`),
+    `  ${commandToType('start-cluster')}`,
   ];
 }

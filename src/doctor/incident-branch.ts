@@ -1,4 +1,3 @@
-import { say } from '../advice.js';
 import { type Branch, type Diagnosis, failure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
 import type { Node } from '../cluster/cluster.js';
 import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
@@ -49,7 +48,7 @@ export function withoutCookieCopy({ node, branches }: NodeDiagnosis, givenUp: re
   const advice = `The cookie of ${givenUp.join(' and ')} must differ from that of the members: repair-node --gone has shut out their old data.`;
   const revise = (item: Diagnosis) =>
     givenUp.length > 0 && item.name === 'cookie' && item.level === 'failed'
-      ? { ...item, advice: say`${advice}\nAmong the members: ${item.advice ?? ''}` }
+      ? { ...item, advice: `${advice}\nAmong the members: ${item.advice ?? ''}` }
       : item;
   return { node, branches: branches.map(({ title, items }) => ({ title, items: items.map(revise) })) };
 }

@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { Disconnect, DisconnectKind } from '../checks/applications/disconnects.js';
 import { type Diagnosis, warning } from '../checks/diagnosis.js';
 import { joinNames } from '../checks/finding.js';
@@ -19,7 +19,7 @@ export function judgeDisconnects(node: string, disconnects: readonly Disconnect[
   });
 }
 
-const textsFor = (node: string): Record<DisconnectKind, readonly [problem: string, advice: Text]> => ({
+const textsFor = (node: string): Record<DisconnectKind, readonly [problem: string, advice: string]> => ({
   heartbeat: [
     'clients have missed their heartbeats',
     'Either long work blocks the thread that serves the connection, or the network loses it. Move such work to another thread, or let the client ask for a longer heartbeat.',
@@ -34,11 +34,11 @@ const textsFor = (node: string): Record<DisconnectKind, readonly [problem: strin
   ],
   locked: [
     'clients get RESOURCE_LOCKED for an exclusive queue',
-    say`Such a queue serves one connection. Give each client its own queue name, or declare it without exclusive everywhere. List the owners: ${commandToType('list_queues', ['name', 'exclusive', 'owner_pid'], { 'all-vhosts': true })}`,
+    `Such a queue serves one connection. Give each client its own queue name, or declare it without exclusive everywhere. List the owners: ${commandToType('list_queues', ['name', 'exclusive', 'owner_pid'], { 'all-vhosts': true })}`,
   ],
   'plain-port': [
     'clients speak TLS to a port without TLS',
-    say`Give them the port of amqp/ssl, or turn their TLS off. List the ports: ${commandToType('listeners', [], { node })}`,
+    `Give them the port of amqp/ssl, or turn their TLS off. List the ports: ${commandToType('listeners', [], { node })}`,
   ],
   certificate: [
     "clients reject the node's TLS certificate",

@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { listVhosts } from '../api/vhosts.js';
 import { listLogFiles, readClientLog } from '../checks/applications/read-refusals.js';
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
@@ -51,12 +51,12 @@ export function judgeRefusals(
     shown
       .slice(0, 5)
       .flatMap(missingAccessAdvice)
-      .map((remedy) => [String(remedy), remedy]),
+      .map((remedy) => [remedy, remedy]),
   );
   const advice = lines(
     ...refusalAdvice(shown, vhosts),
     ...access.values(),
-    say`See more: ${commandToType('log_tail', [], { node })}`,
+    `See more: ${commandToType('log_tail', [], { node })}`,
   );
   return (current.length > 0 ? failure : warning)('clients', problem, advice);
 }

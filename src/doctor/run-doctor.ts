@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
 import {
@@ -71,7 +71,7 @@ const diagnosisJson = ({ name, level, problem, advice }: Diagnosis): object => (
   name,
   state: level,
   says: problem,
-  advice: advice?.toString(),
+  advice,
 });
 
 /**
@@ -137,7 +137,7 @@ async function checkName(
   const from = all.flatMap(({ node, machine }) => (node.name !== name && machine.facts !== undefined ? [node] : []));
   const real = await findRealName(cluster, name, from);
   if (real === undefined) return undefined;
-  const advice = say`Nodes reach each other only by their exact names. Use ${real}, also in join_cluster: ${commandToType('doctor', [real])}`;
+  const advice = `Nodes reach each other only by their exact names. Use ${real}, also in join_cluster: ${commandToType('doctor', [real])}`;
   const item = failure('node name', `the node of that machine is ${real}, not ${name}`, advice);
   return { node: name, branches: [{ title: 'its name', items: [item] }] };
 }
@@ -249,7 +249,7 @@ function treeOf(examined: NodeDiagnosis, paint: Paint): string {
 
 function itemLines({ name, label = name, level, problem, advice }: Diagnosis, paint: Paint): readonly string[] {
   const [first = '', ...more] = problem.split('\n');
-  const adviceLines = level === 'failed' || level === 'warning' ? (advice?.toString().split('\n') ?? []) : [];
+  const adviceLines = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
   return [
     `    ${paint(marks[level], tones[level])} ${visible(`${label}: ${first}`)}`,
     ...more.map((line) => `        ${visible(line)}`),

@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import type { ConsumerTimeout } from '../checks/applications/consumer-timeouts.js';
@@ -25,7 +25,7 @@ export async function judgeTimeouts(
   const queues: Queue[] = [];
   for (const vhost of new Set(shown.flatMap((one) => (one.queue === undefined ? [] : [one.vhost]))))
     queues.push(...((api && (await listQueues(api, vhost, ['policy', 'arguments']).catch(asUnknown))) ?? []));
-  const remedies = new Map(shown.map((one) => remedyFor(one, queues)).map((remedy) => [String(remedy), remedy]));
+  const remedies = new Map(shown.map((one) => remedyFor(one, queues)).map((remedy) => [remedy, remedy]));
   const problem = [
     'consumers have lost their channel, because they did not acknowledge a message in time',
     ...shown.map((timeout) => describe(timeout, now)),
@@ -46,7 +46,7 @@ function describe(timeout: ConsumerTimeout, now: number): string {
 }
 
 /** Only one policy applies to a queue, so a new one is advised only for a queue that is known to have none. */
-function remedyFor({ vhost, queue: name, limit }: ConsumerTimeout, queues: readonly Queue[]): Text {
+function remedyFor({ vhost, queue: name, limit }: ConsumerTimeout, queues: readonly Queue[]): string {
   const longer = limit === undefined ? 'MILLISECONDS' : String(Math.max(2 * limit, 1_800_000));
   const queue = queues.find((one) => one.vhost === vhost && one.name === name);
   if (queue === undefined || name === undefined)
@@ -56,8 +56,8 @@ function remedyFor({ vhost, queue: name, limit }: ConsumerTimeout, queues: reado
   if (argument !== undefined && Number(argument) <= (limit ?? Number(argument)))
     return `No policy can allow more time than the argument x-consumer-timeout of ${shown}: declare a queue with a higher one.`;
   if (queue.policy)
-    return say`To allow more time for ${shown}, and the other queues of its policy: ${commandToType('update_policy', [queue.policy], { vhost, set: `consumer-timeout=${longer}` })}`;
+    return `To allow more time for ${shown}, and the other queues of its policy: ${commandToType('update_policy', [queue.policy], { vhost, set: `consumer-timeout=${longer}` })}`;
   const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);
   const definition = `{"consumer-timeout":${longer}}`;
-  return say`To allow more time for ${shown}, which has no policy: ${commandToType('set_policy', [`${name}-timeout`, pattern, definition], { vhost, 'apply-to': 'queues' })}`;
+  return `To allow more time for ${shown}, which has no policy: ${commandToType('set_policy', [`${name}-timeout`, pattern, definition], { vhost, 'apply-to': 'queues' })}`;
 }

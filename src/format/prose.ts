@@ -1,4 +1,4 @@
-import { commandStartIn } from '../advice-text.js';
+import { commandStartIn } from '../advice.js';
 
 /** `1 node`, `3 nodes`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

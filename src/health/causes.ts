@@ -1,4 +1,3 @@
-import { say } from '../advice.js';
 import { withDeadReplicas } from '../checks/dead-replicas.js';
 import { type CheckName, type HealthFinding, namesOf, subjectsNamed, worstOf } from '../checks/finding.js';
 import { hangs } from '../checks/reach.js';
@@ -100,7 +99,7 @@ function findingOf(
   const isPlain = !concernsCluster(incident);
   // A node of the config file that is not a member must be added, too.
   if (isPlain && first.check === 'members')
-    return cause === 'boot-failure' ? { ...first, advice: say`It ${problem}.\n${first.advice}` } : undefined;
+    return cause === 'boot-failure' ? { ...first, advice: `It ${problem}.\n${first.advice}` } : undefined;
   if (cause === 'unknown' && first.check !== 'running') return undefined;
   if (cause === 'stopped' && first.node === incident.node) return { ...first, cause, advice };
   const isApart = cause === 'cut-off' || cause === 'partitioned';

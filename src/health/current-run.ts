@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from '../checks/finding.js';
@@ -112,7 +112,7 @@ export function withRunAdvice(finding: HealthFinding, runs: Runs): HealthFinding
   if ('unknown' in runs && runs.unknown === runsHidden)
     return {
       ...finding,
-      advice: say`First check that no run is working on this node: ${runsHidden}.\n${finding.advice}`,
+      advice: `First check that no run is working on this node: ${runsHidden}.\n${finding.advice}`,
     };
   if (run === undefined || 'isBetweenHops' in runs) return finding;
   if (finding.node !== undefined && waitsFor(run, finding.node)) return finding;
@@ -131,16 +131,16 @@ function runText({ command, standing, owner, node, state }: RunUnderWay): string
 }
 
 /** Describes the run for the head of a report, with the way to continue it if it has stopped. */
-export const runLines = (run: RunUnderWay): readonly Text[] => [
+export const runLines = (run: RunUnderWay): readonly string[] => [
   runText(run),
   ...(run.standing === 'at-work' ? [] : nextSteps(run)),
 ];
 
-function nextSteps(run: RunUnderWay): readonly Text[] {
+function nextSteps(run: RunUnderWay): readonly string[] {
   const { command, standing } = run;
-  const status = say`Show its progress: ${commandToType(command, ['status'])}`;
-  if (standing === 'at-work') return [say`Let the run handle this node. ${status}`];
-  return [status, say`To continue it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`];
+  const status = `Show its progress: ${commandToType(command, ['status'])}`;
+  if (standing === 'at-work') return [`Let the run handle this node. ${status}`];
+  return [status, `To continue it: ${commandToType(command, ['resume'], { 'take-over': !isOwnRun(run) })}`];
 }
 
 /** A whole-cluster operation that has the lock of this cluster. */

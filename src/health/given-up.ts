@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import type { HealthFinding } from '../checks/finding.js';
 import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
 import { type GivenUp, readGivenUp } from '../cluster/runs/given-up.js';
@@ -59,7 +59,7 @@ export function withGivenUp(found: readonly HealthFinding[], scene: Scene): read
       if (finding.check !== 'leaders' || record === undefined) return finding;
       return {
         ...finding,
-        advice: say`${finding.advice}\nLeave out ${nodes.join(' and ')}: delete a queue that needs them, and declare it again. They must never rejoin with their data: an old replica can overwrite the new queue.`,
+        advice: `${finding.advice}\nLeave out ${nodes.join(' and ')}: delete a queue that needs them, and declare it again. They must never rejoin with their data: an old replica can overwrite the new queue.`,
       };
     });
   const stalled: readonly HealthFinding[] =
@@ -69,12 +69,12 @@ export function withGivenUp(found: readonly HealthFinding[], scene: Scene): read
   return [...stalled, ...nodes.flatMap((name) => (record ? findingOf(name, record, scene) : [])), ...others];
 }
 
-function unfinishedRepair({ record, repair }: Scene): Text | undefined {
+function unfinishedRepair({ record, repair }: Scene): string | undefined {
   const warning = 'Do not start the lost nodes.';
   if (repair !== undefined) return lines(warning, ...runLines(repair));
   if (!record?.areMembers) return undefined;
   const again = commandToType('repair-node', [record.survivor], { gone: record.nodes.join() });
-  return say`${warning}\nTo continue the repair: ${commandToType('repair-node', ['resume'])}\nIf it was aborted: ${again}`;
+  return `${warning}\nTo continue the repair: ${commandToType('repair-node', ['resume'])}\nIf it was aborted: ${again}`;
 }
 
 function findingOf(name: string, { survivor }: GivenUp, { facts, asked }: Scene): readonly HealthFinding[] {
@@ -84,7 +84,7 @@ function findingOf(name: string, { survivor }: GivenUp, { facts, asked }: Scene)
   if (!mayHaveOldData(node, factsOf(survivor))) {
     const add = commandToType('add-node', [name], { node: survivor, 'with-replicas': true, 'sync-cookie': true });
     const forget = commandToType('clear_global_parameter', [givenUpParameter], { node: survivor });
-    const advice = say`To make it a member: ${add}\nOr remove it from the config file. Once no lost node has its old data: ${forget}`;
+    const advice = `To make it a member: ${add}\nOr remove it from the config file. Once no lost node has its old data: ${forget}`;
     return [
       { ...finding, level: 'warning', problem: 'was given up, and its machine no longer has the old data', advice },
     ];

@@ -106,5 +106,5 @@ async function guardOldQueues(caller: Caller, name: string, flags?: readonly Fea
   }
   const { obstacle, unchecked } = await judgeRiskyFlag(await toolNodes(caller));
   if (unchecked !== undefined) note(`Warning: ${unchecked}`);
-  if (obstacle !== undefined) throw refusal(String(obstacle).split('\n'));
+  if (obstacle !== undefined) throw refusal(obstacle.split('\n'));
 }

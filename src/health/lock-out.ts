@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../advice.js';
+import { commandToType, lines } from '../advice.js';
 import { listVhostLimits } from '../api/limits.js';
 import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../checks/finding.js';
 import { firstNode } from '../checks/node-queries.js';
@@ -38,8 +38,8 @@ export function checkConnectionLimits(snapshot: Snapshot, found: Promise<Runs>):
       objects: [{ kind: 'vhost', name: vhost }],
       problem: `the virtual host ${vhost} refuses every new connection, because its max-connections is 0`,
       advice: lines(
-        say`If a migration has emptied it, keep it closed, or delete it with all that remains in it: ${commandToType('delete_vhost', [vhost])}`,
-        say`Otherwise, to open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
+        `If a migration has emptied it, keep it closed, or delete it with all that remains in it: ${commandToType('delete_vhost', [vhost])}`,
+        `Otherwise, to open it: ${commandToType('set_vhost_limits', [JSON.stringify({ ...value, 'max-connections': -1 })], { vhost })}`,
       ),
     }));
   });
@@ -86,5 +86,5 @@ function stoppedRunFinding(run: RunUnderWay, effect: string, aborting = false): 
 }
 
 /** An abort that has begun cannot be resumed. */
-const endings = (resume: Text | undefined, abort: Text): Text =>
-  lines(resume && say`To continue it: ${resume}`, say`To abort it: ${abort}`);
+const endings = (resume: string | undefined, abort: string): string =>
+  lines(resume && `To continue it: ${resume}`, `To abort it: ${abort}`);

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../advice.js';
+import { commandToType } from '../advice.js';
 import { type Level, levels, outcome } from '../checks/finding.js';
 import type { Clock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -89,7 +89,7 @@ async function* states(cluster: Cluster, options: MonitorOptions): AsyncGenerato
 
 /** A login that stops working must raise an alert instead of ending the monitor. */
 function failedCheck({ name }: Cluster, error: CliError, skipped: readonly string[]): HealthReport {
-  const advice = error.hint ?? say`Find the cause: ${commandToType('doctor')}`;
+  const advice = error.hint ?? `Find the cause: ${commandToType('doctor')}`;
   return healthReport({
     cluster: name,
     nodes: [],

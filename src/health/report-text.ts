@@ -19,10 +19,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
   const paint = painter(colour);
   const { passed, notChecked } = report;
   const sections = [
-    [
-      heading(report, paint),
-      ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(String(line)))),
-    ],
+    [heading(report, paint), ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(line)))],
     ...findingSections(report, paint),
     noteLines(report),
     passed.length === 0
@@ -51,9 +48,7 @@ function findingSections({ findings }: HealthReport, paint: Paint): readonly (re
 function noteLines({ notes = [] }: HealthReport): readonly string[] {
   const lines = notes.flatMap(({ check, problem, advice }) => [
     `  · ${check}: ${problem}`,
-    ...String(advice)
-      .split('\n')
-      .map((line) => `      ${line}`),
+    ...advice.split('\n').map((line) => `      ${line}`),
   ]);
   return lines.length === 0 ? [] : ['notes', ...lines.map(visible)];
 }
@@ -63,9 +58,7 @@ function undetectableLines(report: HealthReport, paint: Paint): readonly string[
   if (names.length === 0) return [];
   return [
     paragraph(`The broker cannot tell whether these deprecated features are in use: ${names.join(', ')}`),
-    ...(names.includes('classic_queue_mirroring')
-      ? ['RabbitMQ 4 has no mirrored queues.', String(migrationAdvice())]
-      : []),
+    ...(names.includes('classic_queue_mirroring') ? ['RabbitMQ 4 has no mirrored queues.', migrationAdvice()] : []),
   ].map((line) => paint(line, 'faint'));
 }
 
@@ -91,7 +84,7 @@ function groupLines({ said, nodes }: Grouped<HealthFinding>, found: readonly Hea
   const mark = paint(level === 'critical' ? '✗' : '!', tones[level]);
   // The advice differs by node, because its commands name the node.
   const same = found.filter((other) => other.check === check && other.problem === problem);
-  const todo = new Set(same.flatMap(({ advice }) => String(advice).split('\n')));
+  const todo = new Set(same.flatMap(({ advice }) => advice.split('\n')));
   return [
     `  ${mark} ${visible(subject(check, nodes))}: ${visible(problem)}`,
     ...[...todo].map((line) => `      ${visible(line)}`),
@@ -128,7 +121,7 @@ export function nagiosLine(report: HealthReport, limits: Thresholds): string {
 
 /** A lock-out has one remedy, so the alert carries it. */
 const nagiosFinding = ({ check, node, problem, advice }: HealthFinding): string =>
-  `${node === undefined ? '' : `${node} `}${problem}${check === 'lock-out' ? ` (${String(advice).split('\n')[0]})` : ''}`;
+  `${node === undefined ? '' : `${node} `}${problem}${check === 'lock-out' ? ` (${advice.split('\n')[0]})` : ''}`;
 
 /** Gives the first reasons only, because Nagios cuts a long line, and the performance data with it. */
 function nagiosNotChecked(notChecked: readonly NotChecked[]): string {

@@ -134,16 +134,14 @@ export const findingJson = ({ check, level, node, problem, advice, cause, value,
   level,
   node: node ?? null,
   message: problem,
-  advice: String(advice),
+  advice,
   ...(cause !== undefined && { cause }),
   ...(value !== undefined && { value }),
   ...(objects !== undefined && { names: namesOf(objects) }),
 });
 
 export const noteJson = ({ check, problem: message, advice, objects }: HealthNote) =>
-  objects === undefined
-    ? { check, message, advice: String(advice), names: [] }
-    : { check, names: noteNames(objects), message, advice: String(advice) };
+  objects === undefined ? { check, message, advice, names: [] } : { check, names: noteNames(objects), message, advice };
 
 export const notCheckedJson = ({ check, node, reason }: NotChecked) => ({ check, node: node ?? null, reason });
 

@@ -1,4 +1,4 @@
-import { type Advice, commandToType, migrationAdvice } from '../advice.js';
+import { commandToType, migrationAdvice } from '../advice.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import type { Cluster, NodeVersion } from '../cluster/cluster.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
@@ -57,7 +57,7 @@ const quorumQueueHint = (): string =>
   `RabbitMQ 4 has no mirrored queues. Use a quorum queue: ${declareQuorumCommand('NAME')}\n${migrationAdvice()}`;
 
 /** Returns a command line that declares a replicated queue. */
-export const declareQuorumCommand = (name: string): Advice =>
+export const declareQuorumCommand = (name: string): string =>
   commandToType('declare_queue', [name], { 'queue-type': 'quorum' });
 
 /** Returns the `quorumQueueHint` hint, or undefined if the broker supports mirroring or its version is unknown. */

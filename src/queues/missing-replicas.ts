@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../advice.js';
+import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listQueueRecords, type Queue } from '../api/queues.js';
 import { readMemberStates } from '../cluster/member-states.js';
@@ -13,13 +13,13 @@ export async function checkDeletion(
   api: ManagementApi,
   vhost: string,
   names: readonly string[],
-): Promise<readonly { readonly level: 'warning'; readonly problem: string; readonly advice: Text }[]> {
+): Promise<readonly { readonly level: 'warning'; readonly problem: string; readonly advice: string }[]> {
   const [records, states] = await Promise.all([
     listQueueRecords(api, vhost, ['type', 'members', 'online']).catch(asUnknown),
     readMemberStates(api),
   ]);
   const warning = (problem: string) => {
-    const advice = say`Declare a deleted queue again only when every node is back in the cluster, or use another name. Check: ${commandToType('health')}`;
+    const advice = `Declare a deleted queue again only when every node is back in the cluster, or use another name. Check: ${commandToType('health')}`;
     return [{ level: 'warning', problem, advice } as const];
   };
   const danger = 'A replica that returns can overwrite a new queue of the same name, with its messages';

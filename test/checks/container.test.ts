@@ -89,9 +89,7 @@ ${start} PLAIN login refused: user 'ops' - invalid credentials\n`;
 
 describe('the reason why a container does not run', () => {
   const explain = (prefix: string, answers: Readonly<Record<string, string | object>>) =>
-    explainContainer(engine(prefix, answers).container).then(
-      (dead) => dead && { ...dead, advice: String(dead.advice) },
-    );
+    explainContainer(engine(prefix, answers).container).then((dead) => dead && { ...dead, advice: dead.advice });
   const unplaced = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message: 'Insufficient memory.' };
   const init = { name: 'prepare', state: { terminated: { exitCode: 2 } } };
 

@@ -1,6 +1,5 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Text } from '../../src/advice.js';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
 import { inSeveralHops, upgradeCommand } from '../../src/cluster/runs/command-line.js';
@@ -39,8 +38,8 @@ async function optionsOf(argv: readonly string[]) {
   return upgradeOptionsOf(flags as UpgradeFlags);
 }
 
-async function typedAgain(line: Text) {
-  const [words = []] = commandLinesIn(String(line));
+async function typedAgain(line: string) {
+  const [words = []] = commandLinesIn(line);
   return optionsOf(splitCommandLine(words, table).argv);
 }
 
@@ -63,7 +62,7 @@ it('the advised upgrade keeps every valid combination of options', async () => {
 
 it('adds no option that was not given, and no consent', async () => {
   const options = { ...(await optionsOf(['--to=4.3.6'])), yes: true } as const;
-  expect(String(upgradeCommand(options, { put: 'a.conf' }, ['plan']))).toBe(
+  expect(upgradeCommand(options, { put: 'a.conf' }, ['plan'])).toBe(
     'rabbitctl rolling-upgrade --to 4.3.6 --put a.conf plan',
   );
 });
@@ -82,7 +81,7 @@ it.each([
 
 it('hides a secret of a hook, as the JSON of a plan does', async () => {
   const options = await optionsOf(['--to=4.3.6', '--hook-before=/opt/notify --password s3cret']);
-  expect(String(upgradeCommand(options, {}))).toContain(`--hook-before '["/opt/notify","--password","***"]'`);
+  expect(upgradeCommand(options, {})).toContain(`--hook-before '["/opt/notify","--password","***"]'`);
 });
 
 it.each([
@@ -98,5 +97,5 @@ it.each([
 
 it('does not advise the feature flags that a way enables after a hop', async () => {
   const hop = { ...(await optionsOf(['--to=4.3.6', '--via=auto'])), kind: 'upgrade', featureFlags: 'enable' } as const;
-  expect(String(upgradeCommand(hop, {}))).not.toContain('--feature-flags');
+  expect(upgradeCommand(hop, {})).not.toContain('--feature-flags');
 });

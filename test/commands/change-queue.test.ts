@@ -47,7 +47,7 @@ it.each([
   ['durable', "'false' but current is 'true'", undefined],
 ])('a refusal of %s, received %s, leads to %s', (key, words, options) => {
   const refused = refusedArgument(`inequivalent arg '${key}' for queue 'status' in vhost 'shop': received ${words}`);
-  const command = refused && String(changeQueueCommand(refused.vhost, refused.queue, { [key]: refused.value }));
+  const command = refused && changeQueueCommand(refused.vhost, refused.queue, { [key]: refused.value });
   expect(command).toBe(options && `rabbitctl change-queue -p shop ${options} run status`);
 });
 

@@ -13,7 +13,7 @@ const recorded = (name: string): readonly NodeFacts[] =>
 
 function diagnose(name: string, facts: readonly NodeFacts[]) {
   const incident = diagnoseWithCommands(name, facts);
-  return incident && { ...incident, advice: String(incident.advice) };
+  return incident && { ...incident, advice: incident.advice };
 }
 
 const summary = (facts: readonly NodeFacts[]) =>

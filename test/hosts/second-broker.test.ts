@@ -173,7 +173,7 @@ ssh = { host = "${one.address}", user = "ops", config_file = "${lab().sshConfigF
     'custom commands start and stop a broker that was killed and has no record',
     async () => {
       const neighbour = { 'rabbit@': (await brokers())['rabbit@'] };
-      const [advised = 'false'] = /pkill .*/.exec(String(hangingAdvice(node))) ?? [];
+      const [advised = 'false'] = /pkill .*/.exec(hangingAdvice(node)) ?? [];
       expect(await two.run(['sh', '-c', advised])).toMatchObject({ code: 0 });
       await until(`${node} to end`, async () => Object.keys(await brokers()).length === 1);
       expect(await brokers()).toEqual(neighbour);

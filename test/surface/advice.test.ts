@@ -29,10 +29,6 @@ it('a command that a finding advises ends its line, so that it can be copied', (
   expect(advised.filter(({ isOfFinding, endsLine }) => isOfFinding && !endsLine).map(({ place }) => place)).toEqual([]);
 });
 
-it('a finding keeps its commands as data, which a plain template would turn into prose', () => {
-  expect(advised.filter(({ isFlattenedAdvice }) => isFlattenedAdvice).map(({ place }) => place)).toEqual([]);
-});
-
 const samples: Record<string, string> = {
   to: '4.2.0',
   'target-version': '4.2.0',
@@ -54,7 +50,7 @@ async function parse(name: string, words: readonly string[], options: Advised['o
     ] as const;
   });
   if (requiresNodeName(definition)) expect('node' in options || 'all-nodes' in options).toBe(true);
-  const [line = []] = commandLinesIn(String(commandToType(name, words, Object.fromEntries(given) as AdviceOptions)));
+  const [line = []] = commandLinesIn(commandToType(name, words, Object.fromEntries(given) as AdviceOptions));
   const typed = splitCommandLine(line, table);
   expect(typed.name).toBe(name);
   await parseInput(definition, name, typed.argv);

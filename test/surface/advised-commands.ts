@@ -14,8 +14,6 @@ export interface Advised {
   /** A value is undefined if it is known at run time only. */
   readonly options: Readonly<Record<string, string | boolean | undefined>>;
   readonly endsLine: boolean;
-  /** It stands in a template without the tag `say`, as the `advice` or `problem` of a finding. */
-  readonly isFlattenedAdvice: boolean;
   /** Whether a check or a warning of a run prints it. */
   readonly isOfFinding: boolean;
 }
@@ -35,19 +33,12 @@ export function advisedCommands(): readonly Advised[] {
             words: words && ts.isArrayLiteralExpression(words) ? words.elements.map(wordOf) : [],
             options: options && ts.isObjectLiteralExpression(options) ? optionsOf(options) : {},
             endsLine: !ts.isTemplateSpan(call.parent) || /^(\n|$)/.test(call.parent.literal.text),
-            isFlattenedAdvice: isInPlainTemplate(call) && ts.findAncestor(call, isTextOfFinding) !== undefined,
             isOfFinding: hasChecks(file) || (ofFindings.has(statement) && !ts.findAncestor(call, ts.isNewExpression)),
           };
         }),
       ),
     );
 }
-
-const isInPlainTemplate = ({ parent }: ts.Node): boolean =>
-  ts.isTemplateSpan(parent) && !ts.isTaggedTemplateExpression(parent.parent.parent);
-
-const isTextOfFinding = (node: ts.Node): boolean =>
-  (ts.isPropertyAssignment(node) || ts.isVariableDeclaration(node)) && /^(advice|problem)$/.test(node.name.getText());
 
 const hasChecks = (file: string): boolean =>
   /^src\/(checks|diagnosis|health|doctor)\//.test(file) || /\b(RunFinding|Verdict)\b/.test(parsed(file).text);
@@ -79,7 +70,7 @@ function declarationsOfFindings(): ReadonlySet<ts.Statement> {
 function returnsText(statement: ts.Statement): boolean {
   const value = ts.isVariableStatement(statement) ? statement.declarationList.declarations[0]?.initializer : statement;
   if (value === undefined || !ts.isFunctionLike(value)) return false;
-  return value.type === undefined || /\b(string|Text|Advice)\b/.test(value.type.getText());
+  return value.type === undefined || /\bstring\b/.test(value.type.getText());
 }
 
 const scopes = new Map<string, ReadonlyMap<string, ts.Statement>>();

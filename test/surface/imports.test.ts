@@ -109,7 +109,6 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'text-input.ts': ['errors.ts'],
   'text-lines.ts': ['errors.ts'],
   'windows-program.ts': ['errors.ts'],
-  'advice-text.ts': ['ssh/quote.ts'],
   'advice.ts': ['ssh/quote.ts', 'ssh/container.ts'],
 };
 
@@ -117,7 +116,6 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
 const forAll = [
   'account.ts',
   'advice.ts',
-  'advice-text.ts',
   'first-few.ts',
   'hide-secrets.ts',
   'on-abort.ts',

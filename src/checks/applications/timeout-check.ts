@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { listPolicies } from '../../api/policies.js';
 import { listQueues, type Queue } from '../../api/queues.js';
@@ -21,7 +21,7 @@ export const consumerTimeouts: Check = async (survey, options) => {
   if (!from || !to || !api || !gainsFeature(from, to, 'consumer_timeout_only_of_quorum')) return [];
   const logs = await askEach(members, readTimeouts);
   const objects: Subject[] = [];
-  const remedies: Text[] = [];
+  const remedies: string[] = [];
   for (const vhost of new Set(logs.found.map((timeout) => timeout.vhost))) {
     const timeouts = logs.found.filter((timeout) => timeout.vhost === vhost);
     const limit = Math.max(...timeouts.map((timeout) => timeout.limit ?? defaultLimit));
@@ -70,7 +70,7 @@ function longerTimeouts(
   queues: readonly ReturnType<typeof withPolicy>[],
   policies: readonly FullPolicy[],
   limit: number,
-): readonly Text[] {
+): readonly string[] {
   const open = queues.filter(({ own }) => own === undefined);
   const changed = [...new Set(open.flatMap(({ policy }) => policy ?? []))];
   // The lowest priority leaves a queue to a policy that matches it once it is converted.
@@ -83,7 +83,7 @@ function longerTimeouts(
   return [
     ...changed.map(({ name, pattern, definition, priority, 'apply-to': applyTo }) => {
       const keys = printJson({ ...definition, 'consumer-timeout': limit });
-      return say`  ${commandToType('set_policy', [name, pattern, keys], { vhost, priority: String(priority), 'apply-to': applyTo })}`;
+      return `  ${commandToType('set_policy', [name, pattern, keys], { vhost, priority: String(priority), 'apply-to': applyTo })}`;
     }),
     ...(fixed.length > 0 ? [`Raise x-consumer-timeout in the clients that declare ${joinNames(fixed)}.`] : []),
   ];

@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { lastingIdentity } from '../../queues/link-queues.js';
 import { joinNames, queueName } from '../finding.js';
 import { notChecked, type RunFinding, warning } from '../preflight/verdict.js';
@@ -17,7 +17,7 @@ function consumerWarnings(before: Usage, now: Usage): readonly RunFinding[] {
   const missing = missingConsumers(before, now);
   if (missing.length === 0) return [];
   const list = commandToType('list_queues', ['name', 'consumers'], { 'all-vhosts': true });
-  const advice = say`Check their applications. To count them again: ${list}`;
+  const advice = `Check their applications. To count them again: ${list}`;
   return [warning(`consumers have not come back to ${joinNames(missing)}`, '\n', advice)];
 }
 
@@ -52,7 +52,7 @@ function queueTypeWarnings({ defaultQueueTypes: before }: Usage, { defaultQueueT
   const names = changed.map(([vhost, type]) => `${vhost} (from ${type} to ${now[vhost]})`);
   const problem = `the default queue type has changed in ${joinNames(names)}, so clients that declare an existing queue without a type may get error 406`;
   const advice = lines(
-    ...changed.slice(0, 5).map(([vhost, type]) => say`To set it back: ${setDefaultQueueType(vhost, type)}`),
+    ...changed.slice(0, 5).map(([vhost, type]) => `To set it back: ${setDefaultQueueType(vhost, type)}`),
     'If the nodes load definitions at boot, set metadata.default_queue_type there too, or the next restart changes it again.',
   );
   return [warning(problem, '\n', advice)];

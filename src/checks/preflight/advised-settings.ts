@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
-import { commandToType, commandToWrite, lines, say, settingFileName, type Text } from '../../advice.js';
+import { commandToType, commandToWrite, lines, settingFileName } from '../../advice.js';
 import { type Verdict, withAdvice } from './verdict.js';
 
 export interface Rollout {
   /** Returns the line that installs a local file on the nodes. Default: a rolling restart. */
-  readonly command?: (file: string) => Text;
+  readonly command?: (file: string) => string;
   /** The file of `--put`. A run installs only one, so it also gets the new settings. */
   readonly put?: string | undefined;
 }
@@ -21,18 +21,18 @@ export function withSettingsFile(verdicts: readonly Verdict[], rollout: Rollout 
 }
 
 /** Returns the indented commands that write these lines of rabbitmq.conf to a file, and install it. */
-export function settingsCommands(all: readonly string[], { command, put }: Rollout): Text {
+export function settingsCommands(all: readonly string[], { command, put }: Rollout): string {
   const adds = put?.endsWith('.conf') === true;
   const file = adds ? put : fileFor(all);
   // The last line of the operator's file may lack its end.
   const writes = [...(adds ? [''] : []), ...all].map(
-    (line, index) => say`  ${commandToWrite(file, line, adds || index > 0)}`,
+    (line, index) => `  ${commandToWrite(file, line, adds || index > 0)}`,
   );
   const install = (put === undefined || adds ? command?.(file) : undefined) ?? restartWith(file);
-  return lines(...writes, say`  ${install}`);
+  return lines(...writes, `  ${install}`);
 }
 
-export const restartWith = (file: string, syncMirrors = false): Text =>
+export const restartWith = (file: string, syncMirrors = false): string =>
   commandToType('rolling-restart', [], { put: file, 'sync-mirrors': syncMirrors });
 
 /** Other settings get another name, so that their file does not replace this one on the nodes. */

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { CheckFailed } from '../../errors.js';
@@ -62,7 +62,7 @@ export const promotion: Check = ({ queues = [] }) => {
     .filter(hasStaleMirror);
   const found = atRisk.slice(0, 5).map(({ vhost, name = '' }) => {
     const problem = `${queueName(vhost, name)} would lose messages: its policy promotes an unsynchronised mirror when the leader stops`;
-    return blocker(problem, '. ', say`Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`);
+    return blocker(problem, '. ', `Synchronise it: ${commandToType('sync_queue', [name], { vhost })}`);
   });
   const others = `the same applies to ${joinNames(queueNames(atRisk.slice(5)))}`;
   if (atRisk.length > 5) found.push({ ...blocker(others), objects: queueSubjects(atRisk) });

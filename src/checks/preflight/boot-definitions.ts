@@ -2,7 +2,7 @@
 // policies, and the node does not start if it refuses one object.
 
 import { posix } from 'node:path';
-import { commandHere, commandToType, lines, say, type Text } from '../../advice.js';
+import { commandHere, commandToType, lines } from '../../advice.js';
 import { type Fields, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
@@ -123,9 +123,7 @@ function judgeFile(file: SharedBootFile, copy: string, next: NextBoot): readonly
   const isEarly = changes.some(({ booted }) => booted === 'quorum');
   const corrects = changes.length > 0 || refusals.some(isCorrected);
   const advice = lines(
-    ...refusals.map(
-      (one) => say`${joinNames(one.objects)}: ${one.problem}.${isCorrected(one) ? '' : say` ${one.remedy}`}`,
-    ),
+    ...refusals.map((one) => `${joinNames(one.objects)}: ${one.problem}.${isCorrected(one) ? '' : ` ${one.remedy}`}`),
     ...changes.map(
       ({ vhost, needed, booted }) =>
         `virtual host ${vhost}: the file sets the default queue type to ${booted}, and ${next.planned.has(vhost) ? 'the migration needs' : 'it is'} ${needed}.`,
@@ -195,7 +193,7 @@ function correctionLines(
   types: ReadonlyMap<string, string>,
   to: string | undefined,
   isEarly: boolean,
-): Text {
+): string {
   const write = commandToType('export_definitions', [copy], {
     node: nodes[0]?.name,
     'boot-file': path,
@@ -214,14 +212,14 @@ function correctionLines(
     const destination = /^[^:]+:\d+$/.test(host.name) ? `ssh://${host.name}` : host.name;
     const save = quoteWords(['sudo', 'cp', '-p', '--backup=numbered', path, saved]);
     const remote = `${save} && ${quoteWords(['sudo', 'tee', path])} >/dev/null`;
-    return say`${commandHere(['ssh', destination, remote])} < ${quoteWords([copy])}`;
+    return `${commandHere(['ssh', destination, remote])} < ${quoteWords([copy])}`;
   };
   return lines(
     isEarly
       ? `If you installed this file for a migration that has not run yet, put ${saved} back. Otherwise write a corrected copy:`
       : 'Write a corrected copy:',
-    say`  ${write}`,
+    `  ${write}`,
     'Install it last, after any restart that this plan advises, because each start of a node applies it. Also update its source.',
-    ...nodes.map((node) => say`  ${install(node)}`),
+    ...nodes.map((node) => `  ${install(node)}`),
   );
 }

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { commandToType, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { megabytes } from '../../quantities.js';
@@ -77,7 +77,7 @@ export const maintenance: Check = (survey, { nodes = [] }) => {
   const found = members
     .filter(({ name }) => nodes.includes(name))
     .flatMap(({ name, overview }): readonly RunFinding[] => {
-      const cannot = (problem: string, advice?: Text): readonly RunFinding[] => [
+      const cannot = (problem: string, advice?: string): readonly RunFinding[] => [
         { ...blocker(problem, ': ', advice), node: name, lasting: 'structural' },
       ];
       if (members.length === 1) return cannot('is the only node: no other node can take over its clients and leaders');

@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { asUnknown } from '../../errors.js';
@@ -70,7 +70,7 @@ async function describeDisagreements(found: readonly Disagreement[], survey: Sur
   if (!hasLostMajority(running, members, needsMajority(survey))) return usual;
   return [
     ...found.map(({ node }) => ({
-      ...blocker('is down', '\n', say`Start it: ${commandToType('start-node', [node])}`),
+      ...blocker('is down', '\n', `Start it: ${commandToType('start-node', [node])}`),
       node,
     })),
     blocker(lostMajorityMessage(running, members), '\n', goneForGoodAdvice(running, members)),
@@ -245,7 +245,7 @@ export const mirrors: Check = async (survey, options) => {
 };
 
 /** Only a queue that has a mirror can be synchronised. */
-function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): Text {
+function mirrorAdvice(queues: readonly CriticalQueue[], survey: Survey): string {
   const mirrored = queues.filter((queue) => survey.queues === undefined || hasMirrors(queue, survey));
   return lines(
     mirrored.length > 0 && 'To synchronise their mirrors:',

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { commandOnEngine, lines, say } from '../../advice.js';
+import { commandOnEngine, lines } from '../../advice.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../../machines/broker/container-broker.js';
@@ -58,7 +58,7 @@ async function findingsOf(
     return [blocker(`${versionVariable} does not set the tag of its image`, '. ', advice)];
   }
   const lost = lostVariables(facts, JSON.parse(imageEnv) ?? [], before.services[service]?.environment ?? {});
-  const ifMeant = say`If you want that change, apply it first, to one node at a time: ${project.commandToType('up', '-d', '--no-deps', service)}`;
+  const ifMeant = `If you want that change, apply it first, to one node at a time: ${project.commandToType('up', '-d', '--no-deps', service)}`;
   const directory = view?.find((node) => node.name === name)?.db_dir ?? usualDirectory;
   const problems = [
     isOverridden &&
@@ -206,7 +206,7 @@ function wayBackProblem(container: Container, { Config, Image }: ContainerFacts,
     () => undefined,
     (error: unknown) => {
       if (!(error instanceof CheckFailed)) throw error;
-      const advice = say`Give the tag back to its image: ${commandOnEngine(container, ['tag', Image, Config.Image])}`;
+      const advice = `Give the tag back to its image: ${commandOnEngine(container, ['tag', Image, Config.Image])}`;
       return blocker(`${error.message}, so an abort could not go back`, '. ', advice);
     },
   );

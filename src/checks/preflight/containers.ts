@@ -1,4 +1,4 @@
-import { commandOnEngine, commandToType, lines, say, type Text } from '../../advice.js';
+import { commandOnEngine, commandToType, lines } from '../../advice.js';
 import { flagsOf } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -12,36 +12,36 @@ export function insteadOnPods(
   { name, action }: ManagedBroker,
   pod: Container,
   { kind, target }: RunOptions,
-): Text | undefined {
+): string | undefined {
   const set = `statefulset/${pod.name.replace(/-\d+$/, '')}`;
   if (isUpgrade(kind)) {
     const [to = 'VERSION'] = /^\d+\.\d+(\.\d+)?/.exec(rabbitVersion(target ?? '')) ?? [];
     const image = `${pod.inPod ?? 'rabbitmq'}=IMAGE`;
     return lines(
-      say`See what the upgrade would break: ${commandToType('check-upgrade', [], { to })}`,
-      say`Then change to your image of ${to}: ${commandOnEngine(pod, ['set', 'image', set, image])}`,
+      `See what the upgrade would break: ${commandToType('check-upgrade', [], { to })}`,
+      `Then change to your image of ${to}: ${commandOnEngine(pod, ['set', 'image', set, image])}`,
       'With the Cluster Operator, change spec.image of the RabbitmqCluster instead',
     );
   }
-  if (kind === 'restart') return say`To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
+  if (kind === 'restart') return `To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster')
     return `Change the number of replicas of ${set} instead\nWith the Cluster Operator, change spec.replicas of the RabbitmqCluster: 0 stops the cluster, and its earlier number starts it`;
   if (kind === 'backup') return 'Omit --cold, and take snapshots of the volumes';
   if (kind !== 'restart-node') return undefined;
-  if (action === 'start') return say`See its state: ${commandOnEngine(pod, ['describe', 'pod', pod.name])}`;
+  if (action === 'start') return `See its state: ${commandOnEngine(pod, ['describe', 'pod', pod.name])}`;
   return action === 'stop'
-    ? say`To take the node out of service: ${commandToType('drain-node', [name])}`
-    : say`To restart this one: ${commandOnEngine(pod, ['delete', 'pod', pod.name])}`;
+    ? `To take the node out of service: ${commandToType('drain-node', [name])}`
+    : `To restart this one: ${commandOnEngine(pod, ['delete', 'pod', pod.name])}`;
 }
 
 /** Says why a run does not use the container's engine, if its kind or an option is the reason. */
-export function insteadOnContainers(container: Container, options: RunOptions): Text | undefined {
+export function insteadOnContainers(container: Container, options: RunOptions): string | undefined {
   const { kind, target: to } = options;
   if (kind === 'upgrade-all-at-once' || options.via !== undefined)
-    return say`With Compose, upgrade one node at a time and one hop at a time: ${commandToType('rolling-upgrade', ['plan'], { to })}`;
+    return `With Compose, upgrade one node at a time and one hop at a time: ${commandToType('rolling-upgrade', ['plan'], { to })}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster') {
     const verb = kind === 'stop-cluster' ? 'stop' : 'start';
-    return say`Use its engine: ${commandOnEngine(container, [verb, container.name])}`;
+    return `Use its engine: ${commandOnEngine(container, [verb, container.name])}`;
   }
   const option = kind === 'backup' ? '--cold' : optionNeedingMachine(options);
   return option && `Omit ${option}, which does not work while a container is stopped`;
@@ -55,7 +55,7 @@ export function optionNeedingMachine(options: RunOptions): string | undefined {
 }
 
 /** A drain stops the node's replicas, and `await_online_quorum_plus_one` in the hook then waits for them. */
-export const stopHookWarning = (node: string, advice: Text): RunFinding => ({
+export const stopHookWarning = (node: string, advice: string): RunFinding => ({
   level: 'warning',
   node,
   problem: `a drained pod cannot pass the Cluster Operator's stop hook, and stays in Terminating for up to a week`,

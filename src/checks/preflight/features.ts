@@ -1,4 +1,4 @@
-import { commandToType, lines, migrationAdvice, say, type Text } from '../../advice.js';
+import { commandToType, lines, migrationAdvice } from '../../advice.js';
 import type { Consumer } from '../../api/connections.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
@@ -78,7 +78,7 @@ export const flags: Check = async (survey, options) => {
  * metadata to Khepri, deletes the Mnesia tables on all nodes, then fails. After its rollback, Mnesia may recreate the
  * tables empty, losing all users and queues.
  */
-function khepriOff(to: string, advice: Text): RunFinding {
+function khepriOff(to: string, advice: string): RunFinding {
   const danger = 'the first upgraded node would migrate the metadata of all nodes, and a rollback may lose it';
   return finding('blocker', `${khepriOffText(to)}: ${danger}`, advice);
 }
@@ -123,14 +123,14 @@ async function reportedFinding(
   if (name === 'classic_queue_mirroring') {
     const changes = { ...inSeveralHops(options), to: options.target ?? to, 'migrate-queues': true };
     const inOneRun = upgradeCommand(options, changes, ['plan']);
-    return denied(name, to, survey, say`${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
+    return denied(name, to, survey, `${await mirroringRemedy(via)}\nOr let the upgrade do this: ${inOneRun}`);
   }
   const list = commandToType('list_deprecated_features', [], { used: true });
-  return denied(name, to, survey, say`${remedy(name)}\nList the features in use: ${list}`);
+  return denied(name, to, survey, `${remedy(name)}\nList the features in use: ${list}`);
 }
 
 /** Judges a feature that is in use and that RabbitMQ denies, whatever the evidence of its use. */
-async function denied(name: string, to: string, survey: Survey, advice: Text): Promise<RunFinding> {
+async function denied(name: string, to: string, survey: Survey, advice: string): Promise<RunFinding> {
   const { debianPermitsSince, source, gone } = deniedSince[name] ?? {};
   if (debianPermitsSince !== undefined && (await allGetDebianPackage(survey, debianPermitsSince)))
     return finding('warning', `${name} is in use: Debian's package of ${to} permits it, other builds deny it`);
@@ -139,13 +139,13 @@ async function denied(name: string, to: string, survey: Survey, advice: Text): P
   return gone ? found : { ...found, settings: [`${permitKey(name)} = true`] };
 }
 
-const remedy = (name: string): Text =>
+const remedy = (name: string): string =>
   name === 'classic_queue_mirroring'
     ? migrationAdvice()
     : `Stop using it${deniedSince[name]?.gone ? '' : `, or set ${permitKey(name)} = true on every node`}`;
 
 /** The broker reports mirroring as used while a policy has ha-mode, even if that policy applies to no queue. */
-async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<Text> {
+async function mirroringRemedy({ member, overview }: MemberSurvey): Promise<string> {
   const version = overview?.rabbitmq_version ?? lastWithMirrors;
   const policies = await findMirroringPolicies(member.node.api, version);
   const queues = policies.flatMap(({ vhost, convertible }) => convertible.map((name) => queueName(vhost, name)));
@@ -184,7 +184,7 @@ async function searchFor(
     if (feature === 'global_qos') found.push(prefetchFinding(to, prefetching, logged, where));
     else if (users !== undefined) found.push(await denied(feature, to, survey, users));
     else if (logged.some(({ isRecent }) => isRecent))
-      found.push(await denied(feature, to, survey, say`Logged by ${where}. ${remedy(feature)}`));
+      found.push(await denied(feature, to, survey, `Logged by ${where}. ${remedy(feature)}`));
     else if (logged.length === 0) unknown.push(feature);
     else {
       const advice = `If clients still use it, set ${permitKey(feature)} = true on every node first`;

@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { listFederationLinks } from '../../api/links.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -58,7 +58,7 @@ export async function findLinkLoss(
   const newName = needsName && ((await getOverview(api, ['cluster_name'])).cluster_name ?? 'NAME');
   const advice = lines(
     'These commands prevent that, but restart the links, which loses what waits for them. Type them in this order, while the upstream queues ("federation: …") are empty and their publishers pause:',
-    newName && say`  ${commandToType('set_cluster_name', [newName])}`,
+    newName && `  ${commandToType('set_cluster_name', [newName])}`,
     ...modeRemedies(deleting),
     needsName &&
       deleting.length < links.length &&
@@ -92,13 +92,13 @@ async function linksOn({ name, node }: QueryableMember, links: readonly Exchange
 const mostRemedies = 20;
 
 /** One line for each upstream of links that delete their queue. */
-function modeRemedies(deleting: readonly ExchangeLink[]): readonly Text[] {
+function modeRemedies(deleting: readonly ExchangeLink[]): readonly string[] {
   const remedies = deleting.map(({ vhost, upstream, modeFromSet }) =>
     modeFromSet === undefined
-      ? say`  ${commandToType('declare_upstream', [upstream], { vhost, 'resource-cleanup-mode': 'never' })}`
+      ? `  ${commandToType('declare_upstream', [upstream], { vhost, 'resource-cleanup-mode': 'never' })}`
       : `  In the upstream set ${queueName(vhost, modeFromSet)}, change ${cleanupKey} to never with set_parameter.`,
   );
-  const distinct = [...new Map(remedies.map((remedy) => [String(remedy), remedy])).values()];
+  const distinct = [...new Map(remedies.map((remedy) => [remedy, remedy])).values()];
   return [
     ...distinct.slice(0, mostRemedies),
     ...andMore(distinct.length - mostRemedies, '  ', ', which the next plan lists'),

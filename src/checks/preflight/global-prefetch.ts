@@ -1,6 +1,6 @@
 // Each way with global prefetch has a price, so plans print all of them and choose none.
 
-import { lines, say, type Text } from '../../advice.js';
+import { lines } from '../../advice.js';
 import { type Channel, type Consumer, channelItems, consumerItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { collectItems } from '../../items.js';
@@ -19,7 +19,7 @@ export interface PrefetchWays {
   /** The nodes cannot deny it before the conversion. */
   readonly cannotDeny?: boolean;
   /** Returns the command with `--keep-classic`, and with the file that permits global prefetch, if one is needed. */
-  readonly keep?: (pattern: string, file?: string) => Text;
+  readonly keep?: (pattern: string, file?: string) => string;
   /** The present value of `--keep-classic`. */
   readonly kept?: string | undefined;
 }
@@ -47,7 +47,7 @@ export function withPrefetchWays(verdicts: readonly Verdict[], ways: PrefetchWay
 
 const isOfConversion = ({ check }: Verdict): boolean => check === 'clients';
 
-function waysText(found: readonly Verdict[], { rollout = {}, keep, kept, cannotDeny }: PrefetchWays): Text {
+function waysText(found: readonly Verdict[], { rollout = {}, keep, kept, cannotDeny }: PrefetchWays): string {
   const [converts, needsPermit] = [found.some(isOfConversion), !found.every(isOfConversion)];
   const isCelery = found.some(({ rule }) => rule === 'celery-prefetch');
   const names = [...new Set(found.flatMap(({ objects = [] }) => objects.map(({ name }) => name)))].toSorted();
@@ -63,7 +63,7 @@ function waysText(found: readonly Verdict[], { rollout = {}, keep, kept, cannotD
   return lines(
     `${isCelery ? 'Celery workers are connected, and they use' : 'Celery uses'} it by default. Choose a way:`,
     `- Keep it. ${keepPrice}${unnamed}`,
-    needsPermit ? settingsCommands([permitGlobalQos], permitting) : keeping && say`  ${keeping()}`,
+    needsPermit ? settingsCommands([permitGlobalQos], permitting) : keeping && `  ${keeping()}`,
     `- ${changeText} Then plan again${needsPermit ? ', and deny it at no cost' : ''}.`,
     `- Deny it. ${denyPrice}`,
     denying,

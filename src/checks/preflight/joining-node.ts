@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
@@ -85,10 +85,10 @@ function readinessFindings(joining: JoiningNode, options: RunOptions): readonly 
   const common = joining.memberMachines.map((peer) => peer.member.name).filter((name) => others.includes(name));
   if (common.length > 0) {
     const unlisted = `counts ${joinNames(common)} as a member, but is not listed there`;
-    const advice = say`It may have the only copy of your data, so do not remove or reset it. To find the cause: ${commandToType('health')}`;
+    const advice = `It may have the only copy of your data, so do not remove or reset it. To find the cause: ${commandToType('health')}`;
     return about(joining, blocker(unlisted, '. ', advice));
   }
-  const remove = say`First remove it there: ${commandToType('remove-node', [member.name], { node: other })}`;
+  const remove = `First remove it there: ${commandToType('remove-node', [member.name], { node: other })}`;
   return about(joining, blocker(`is in a cluster already, with ${joinNames(others)}`, '. ', remove));
 }
 
@@ -108,7 +108,7 @@ function notRunning(joining: JoiningNode, options: RunOptions): readonly RunFind
   const [what, start] = isStopped(joining)
     ? ['its broker is stopped', commandToType('start-node', [name])]
     : ['its RabbitMQ application is stopped', commandToType('start_app', [], { node: name })];
-  return about(joining, blocker(`${what}, so its queues and users cannot be listed`, '\n', say`Start it: ${start}`));
+  return about(joining, blocker(`${what}, so its queues and users cannot be listed`, '\n', `Start it: ${start}`));
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
@@ -178,7 +178,7 @@ function sharedCookie(others: readonly string[]): RunFinding {
   const advice = lines(
     `Stop ${single ? 'it' : 'them'} first. When started again, ${single ? 'it has' : 'they have'} the cookie of the cluster, too:`,
     // A broker without a known name is listed by its process id.
-    ...others.filter((name) => name.includes('@')).map((name) => say`  ${commandToType('stop-node', [name])}`),
+    ...others.filter((name) => name.includes('@')).map((name) => `  ${commandToType('stop-node', [name])}`),
   );
   return blocker(problem, '\n', advice);
 }
@@ -211,5 +211,5 @@ function plugins(joining: JoiningNode): readonly RunFinding[] {
   );
   if (missing.length === 0) return [];
   const enable = commandToType('plugins enable', [...missing], { node: joining.member.name });
-  return about(joining, warning('lacks plugins that all members have', '. ', say`To enable them: ${enable}`));
+  return about(joining, warning('lacks plugins that all members have', '. ', `To enable them: ${enable}`));
 }

@@ -1,4 +1,4 @@
-import { lines, say } from '../../advice.js';
+import { lines } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { requireConnection } from '../../cluster/tool-connection.js';
@@ -28,7 +28,7 @@ export const khepri: Check = async (survey, options) => {
   if (uneven !== undefined) return report('blocker', `after this run, ${uneven.problem}`, lines(uneven.advice, later));
   const { problem, advice } = khepriProblem(afterwards) ?? {};
   const now = 'To upgrade now, omit --khepri';
-  if (problem !== undefined) return report('blocker', problem, advice === undefined ? now : say`${advice}. ${now}`);
+  if (problem !== undefined) return report('blocker', problem, advice === undefined ? now : `${advice}. ${now}`);
   if (pendingMembers(survey, options).length === 0)
     return report('warning', '--khepri has no effect, because no node needs the upgrade');
   // A plan of several steps says this at its step.

@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { messagesText, totalMessages } from '../../queues/message-counts.js';
 import { joinNames, queueName, queueNames, queueSubjects } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
@@ -69,7 +69,7 @@ function readinessFindings({ member, runs, probe, problem, ownApplication }: Lea
   if (ownApplication === undefined) {
     const silent = 'its peers report it down, but its broker runs, and the node tool cannot connect to it';
     const stop = commandToType('stop-node', [node], { 'allow-unavailable-queues': true });
-    return [{ ...blocker(silent, '\n', say`It may have clients. Stop it first: ${stop}`), node }];
+    return [{ ...blocker(silent, '\n', `It may have clients. Stop it first: ${stop}`), node }];
   }
   const partitioned = 'it is running, but its peers report it down: the cluster is partitioned';
   return [{ ...blocker(partitioned, '. ', 'Fix the partition, or stop the node'), node }];
@@ -88,7 +88,7 @@ function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): read
     (queue) => `${queueName(queue.vhost, queue.name)} (${queue.type}, ${messagesText(queue.messages)})`,
   );
   const total = `. In all: ${only.length} queues, ${messagesText(totalMessages(only))} (-o json lists all)`;
-  const start = say`The node is down, and its disk may still hold their messages. To count and save them, ${startAdvice(leaving)}`;
+  const start = `The node is down, and its disk may still hold their messages. To count and save them, ${startAdvice(leaving)}`;
   return [
     {
       level: 'blocker',
@@ -103,24 +103,24 @@ function onlyCopies(leaving: LeavingNode, others: readonly MemberSurvey[]): read
 }
 
 /** A runtime that runs may have paused itself, and start_app would then split the cluster. */
-const startAdvice = ({ member: { name }, probe }: LeavingNode): Text =>
+const startAdvice = ({ member: { name }, probe }: LeavingNode): string =>
   probe?.service === 'active'
-    ? say`bring it back and plan again. To see how: ${commandToType('doctor', [name])}`
-    : say`start it and plan again: ${commandToType('start-node', [name])}`;
+    ? `bring it back and plan again. To see how: ${commandToType('doctor', [name])}`
+    : `start it and plan again: ${commandToType('start-node', [name])}`;
 
 /** Advises how to save replicated queues, and what to do about classic queues, which cannot be moved. */
-function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): Text | undefined {
+function rescueAdvice(only: readonly QueueCopies[], others: readonly MemberSurvey[]): string | undefined {
   const [to] = others;
   if (to === undefined) return undefined;
   const [first, replicated] = [only.find((queue) => !isReplicated(queue)), only.filter(isReplicated)];
   return lines(
     replicated.length > 0 && 'Give a quorum queue or a stream a replica elsewhere:',
-    ...replicated.slice(0, maxAdvisedCommands).map((queue) => say`  ${replicaCommand(queue, to.name)}`),
+    ...replicated.slice(0, maxAdvisedCommands).map((queue) => `  ${replicaCommand(queue, to.name)}`),
     first &&
       lines(
         'A classic queue cannot be moved. Delete it, which loses its messages, and declare it on another node with the same arguments:',
-        say`  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
-        say`  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
+        `  ${commandToType('delete_queue', [first.name], { vhost: first.vhost })}`,
+        `  ${commandToType('declare_queue', [first.name], { vhost: first.vhost, node: to.name, 'queue-type': 'classic' })}`,
         membersWith('mirrored_queues', others).length > 0 &&
           'Or give it a mirror elsewhere by a policy (ha-mode): that keeps its messages.',
       ),

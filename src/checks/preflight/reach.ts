@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
@@ -40,7 +40,7 @@ export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
   );
   if (!isUpgrade(kind) || to === undefined || !lacksSsh) return [];
   const need = inContainers(members) ? 'access to the containers' : 'SSH';
-  const advice = say`If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
+  const advice = `If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
   return toVerdicts('reach', [warning(`an upgrade needs ${need}`, '. ', advice)], '');
 };
 
@@ -71,11 +71,11 @@ function serviceFindings(
 ): readonly RunFinding[] {
   if (overview === undefined || probe === undefined || !isStopped(name, options)) return [];
   const { name: machine, container } = member.node.host;
-  const found = (problem: string, separator: string, advice: Text) => ({
+  const found = (problem: string, separator: string, advice: string) => ({
     ...blocker(problem, separator, advice),
     node: name,
   });
-  const wrong = say`Does ${container ? 'exec name another container' : 'ssh.host name another machine'}? See where it is set: ${commandToType('settings')}`;
+  const wrong = `Does ${container ? 'exec name another container' : 'ssh.host name another machine'}? See where it is set: ${commandToType('settings')}`;
   if (disk?.isHere === false) return [found(`${machine} has no data directory for this node`, '. ', wrong)];
   const { service, unit = 'its service' } = probe;
   if (service === 'inactive' || service === 'failed') {
@@ -87,7 +87,7 @@ function serviceFindings(
     return [{ ...found(`${unit} is ${service}`, ': ', 'wait until it has finished'), lasting: 'transient' }];
   if (container?.engine.scheduler && options.commands !== undefined) {
     const revive = commandToType('revive', [], { node: name });
-    return [stopHookWarning(name, say`The run drains it before --stop-command. If that command hangs: ${revive}`)];
+    return [stopHookWarning(name, `The run drains it before --stop-command. If that command hangs: ${revive}`)];
   }
   return brokerFindings({ name, machine, container, probe }, options);
 }
@@ -123,7 +123,7 @@ export interface ManagedBroker {
 export function brokerFindings(
   broker: ManagedBroker,
   options: RunOptions,
-  advice: Text = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
+  advice: string = 'Specify how to stop and start it: --stop-command, --start-command and --version-command',
 ): readonly RunFinding[] {
   const { name, machine, container, probe, action } = broker;
   if (probe === undefined || options.packages === 'command') return [];
@@ -142,7 +142,7 @@ export function brokerFindings(
   if (probe.service === 'unknown') {
     const there = others.length === 0 ? 'No other broker runs there' : `Other brokers there: ${others.join(', ')}`;
     const problem = `${machine} has no broker ${name}: no process, no service, and no record of how it was started. ${there}`;
-    const check = say`Is ${container ? 'exec' : 'ssh.host'} right? See where it is set: ${commandToType('settings')}`;
+    const check = `Is ${container ? 'exec' : 'ssh.host'} right? See where it is set: ${commandToType('settings')}`;
     return about(blocker(problem, '. ', lines(check, advice || undefined)));
   }
   if (probe.runner === 'container') {

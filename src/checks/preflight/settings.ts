@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
 import { fileRules } from '../../versions/config-keys.js';
@@ -70,9 +70,9 @@ export const ramNodes: Check = (survey, options) => {
   const found = names.map((node) => {
     const advice = lines(
       'change_cluster_node_type would delete its messages. To make it a disc node, remove it and add it again (one node at a time; this disconnects its clients):',
-      say`  ${commandToType('remove-node', [node], { node: discNode })}`,
-      say`  ${commandToType('start-node', [node])}`,
-      say`  ${commandToType('add-node', [node], { node: discNode, 'with-replicas': true })}`,
+      `  ${commandToType('remove-node', [node], { node: discNode })}`,
+      `  ${commandToType('start-node', [node])}`,
+      `  ${commandToType('add-node', [node], { node: discNode, 'with-replicas': true })}`,
       'With peer discovery, first delete cluster_formation.node_type = ram from its settings.',
     );
     return overridable({ ...finding(level, 'is a RAM node', advice), node }, 'ram-nodes');
@@ -94,7 +94,7 @@ export const partitionHandling: Check = (survey, options) => {
     );
     if (stopping.length === 0) return [];
     const problem = `${stopping.map((other) => other.name).join(', ')} ${stopping.length === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back`;
-    const advice = say`For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
+    const advice = `For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
     return [
       {
         check: 'partition-handling',

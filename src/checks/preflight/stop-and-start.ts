@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
@@ -203,7 +203,7 @@ function unfinished(nodes: readonly StartingNode[], { record }: StartOrder): rea
     // A machine that was unreachable when the run ended still has the record.
     if (nodes.some(({ machine }) => machine !== undefined && machine.record?.run !== record.run)) return [];
     const problem = `run ${record.run} of rolling-upgrade --all-at-once, by ${record.by}, stopped the cluster, and the nodes may have different versions`;
-    return [blocker(problem, '. ', say`Resume or abort that run: ${commandToType('rolling-upgrade', ['status'])}`)];
+    return [blocker(problem, '. ', `Resume or abort that run: ${commandToType('rolling-upgrade', ['status'])}`)];
   }
   const problem = `run ${record.run} of stop-cluster, by ${record.by}, started ${record.begun}, has not finished`;
   return [warning(problem, ': ', 'make sure that it is no longer running')];

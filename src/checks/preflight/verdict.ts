@@ -1,4 +1,4 @@
-import { lines, type Text } from '../../advice.js';
+import { lines } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { type Feature, hasFeature } from '../../versions/capabilities.js';
@@ -36,7 +36,7 @@ export function toStored(verdict: Verdict): StoredVerdict {
 
 const withLevel =
   (level: RunFinding['level']) =>
-  (problem: string, separator = '\n', advice?: Text): RunFinding =>
+  (problem: string, separator = '\n', advice?: string): RunFinding =>
     advice === undefined ? { level, problem } : { level, problem, separator, advice };
 
 /** These take the parts in the order of the printed text: `blocker('is down', '. ', 'Start it')`. */
@@ -48,7 +48,7 @@ export const errorBlocker = ({ message, hint }: CliError, lead = ''): RunFinding
   blocker(`${lead}${message}`, '\n', hint);
 
 /** Adds a line to a finding's advice. */
-export const withAdvice = <F extends RunFinding>(finding: F, line: Text): F =>
+export const withAdvice = <F extends RunFinding>(finding: F, line: string): F =>
   finding.advice === undefined
     ? { ...finding, advice: line, separator: '\n' }
     : { ...finding, advice: lines(finding.advice, line) };

@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
@@ -34,7 +34,7 @@ export const versions: Check = (survey, options) => {
   const text = running.join(' and ');
   const seenAll = survey.members.every(({ overview }) => overview !== undefined);
   if (!isUpgrade(options.kind)) {
-    const advice = say`Finish it soon: ${upgradeTo(running.at(-1))}`;
+    const advice = `Finish it soon: ${upgradeTo(running.at(-1))}`;
     const mixed =
       others.length > 1 ? [finding('warning', `members run ${text}: an upgrade is unfinished`, advice)] : [];
     const hidden = survey.members.flatMap((member) => hiddenUpgrade(member, factsOf(survey)));
@@ -46,14 +46,14 @@ export const versions: Check = (survey, options) => {
     const flags = options.featureFlags === 'leave' && { 'feature-flags': false };
     const both = upgradeCommand(options, { to: present.at(-1), ...flags }, ['plan']);
     const problem = `members run or have installed RabbitMQ ${present.join(' and ')}, so Erlang cannot be upgraded alone`;
-    return toVerdicts('versions', [finding('blocker', problem, say`Upgrade both: ${both}`)], '');
+    return toVerdicts('versions', [finding('blocker', problem, `Upgrade both: ${both}`)], '');
   }
-  const advice = say`finish that upgrade first: ${upgradeTo(running.at(-1))}`;
+  const advice = `finish that upgrade first: ${upgradeTo(running.at(-1))}`;
   const mixed = others.length > 1 ? [finding('blocker', `members run ${text}`, advice, ': ')] : [];
   return toVerdicts('versions', mixed, `all run ${text}`, seenAll);
 };
 
-const upgradeTo = (version: string | undefined): Text => commandToType('rolling-upgrade', [], { to: version });
+const upgradeTo = (version: string | undefined): string => commandToType('rolling-upgrade', [], { to: version });
 
 /** A restart starts the installed version, which may differ from the running one. */
 function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathFacts): readonly RunFinding[] {
@@ -64,7 +64,7 @@ function hiddenUpgrade({ name, overview, installed }: MemberSurvey, facts: PathF
   const plan = commandToType('rolling-upgrade', ['plan'], { to });
   const isUntested = kind === 'legal' && isUntestedHop(from, to);
   if (kind === 'legal' && !isUntested)
-    return [{ ...finding('warning', problem, say`To check that upgrade: ${plan}`), node: name }];
+    return [{ ...finding('warning', problem, `To check that upgrade: ${plan}`), node: name }];
   const why = kind === 'unknown' ? 'rabbitctl does not know' : 'is not supported';
   const refused = `${problem}, which ${isUntested ? 'rabbitctl has never been tested with' : why}`;
   return [
@@ -108,9 +108,7 @@ export const path: Check = (survey, options) => {
       const label = isBeyondTables(to) ? 'the path, whose last hop is unknown' : 'the supported path';
       const way = verdict.chain.length > 0 ? `; ${label}: ${verdict.chain.join(' → ')}` : '';
       const inHops = upgradeCommand(options, inSeveralHops(options), ['plan']);
-      const how = options.byEngine
-        ? 'Run one upgrade for each hop'
-        : say`To take these hops with one command: ${inHops}`;
+      const how = options.byEngine ? 'Run one upgrade for each hop' : `To take these hops with one command: ${inHops}`;
       const advice = way === '' || options.via === 'auto' ? undefined : how;
       return [{ ...blocker, problem: `${blocker.problem}${way}`, advice, override: 'unsupported-path' }, ...caveats];
     },

@@ -1,11 +1,10 @@
-import type { Text } from '../../advice.js';
 import type { Override } from '../../cluster/runs/run-options.js';
 import type { RunFinding } from '../finding.js';
 
 export type Severity = 'blocker' | 'warning';
 
 /** Returns a finding whose advice continues the line of its problem. */
-export const finding = (level: Severity, problem: string, advice?: Text, separator = '. '): RunFinding =>
+export const finding = (level: Severity, problem: string, advice?: string, separator = '. '): RunFinding =>
   advice === undefined ? { level, problem } : { level, problem, advice, separator };
 
 /** Lets an option lift the finding if it is a blocker. */

@@ -1,9 +1,9 @@
-import { type Advice, type AdviceOptions, commandToType } from '../../advice.js';
+import { type AdviceOptions, commandToType } from '../../advice.js';
 import { redactArguments } from '../../ssh/redact.js';
 import { defaultOptions, type RunOptions } from './run-options.js';
 
 /** Returns the command line of an upgrade with these options, and with `changes` to its flags. `false` removes a flag. */
-export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): Advice {
+export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): string {
   const versions = { to: options.target, erlang: options.erlang, via: undefined };
   const skipsTrial = !options.trial && !options.byEngine && !words.includes('plan');
   const own = changes['migrate-queues'] === false ? { ...options, conversion: {}, keepClassic: '' } : options;

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { accountName } from '../../account.js';
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import { isWindows } from '../../platform.js';
 import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.js';
@@ -105,7 +105,7 @@ export function lockRecordOf(
 
 export const placeOfLock = (parameter: string): Omit<StoredShape, 'fields'> => ({
   origin: `global parameter ${parameter}`,
-  hint: say`It counts as a lock. If you are certain that no run is open: ${commandToType('clear_global_parameter', [parameter])}`,
+  hint: `It counts as a lock. If you are certain that no run is open: ${commandToType('clear_global_parameter', [parameter])}`,
 });
 
 /** Like `lockRecordOf` for the text of the lock on a node's machine. */

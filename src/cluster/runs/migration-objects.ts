@@ -1,4 +1,4 @@
-import { type Advice, commandToType } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { type Fields, type ObjectKind, rewriteList } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { utf8Chunks } from '../../text-input.js';
@@ -14,7 +14,7 @@ export function storedMigration(value: unknown): { readonly members: unknown; re
 }
 
 /** Returns the commands that take up a migration or a change whose run has lost the lock. */
-export const commandsWithoutLock = (vhost: string, isChange: boolean): Record<'resume' | 'abort', Advice> =>
+export const commandsWithoutLock = (vhost: string, isChange: boolean): Record<'resume' | 'abort', string> =>
   isChange
     ? {
         resume: commandToType('change-queue', ['resume'], { vhost }),

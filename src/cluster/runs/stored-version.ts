@@ -1,4 +1,3 @@
-import type { Text } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import { asUnknown, DataError } from '../../errors.js';
 
@@ -16,7 +15,7 @@ export interface StoredShape {
   /** The fields that the reader needs, by path: `{ run: 'string', 'owner.pid': 'number', nodes: 'array' }`. */
   readonly fields: Readonly<Record<string, 'string' | 'number' | 'boolean' | 'array' | 'object'>>;
   /** What to do about damage. */
-  readonly hint?: Text;
+  readonly hint?: string;
   /** The newest version that the reader knows, if this object has versions of its own. */
   readonly newest?: number;
 }

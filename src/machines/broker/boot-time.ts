@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 
 /** How long the last boot of a service took, and how long systemd allows, in seconds. */
 export interface BootTime {
@@ -23,7 +23,7 @@ export function parseBootTime(facts: Readonly<Record<string, string | undefined>
 const units: Readonly<Record<string, number>> = { ms: 0.001, s: 1, min: 60, h: 3600, d: 86_400 };
 
 /** rabbitctl lifts the limit only for its own starts. Returns a warning if another start may reach it. */
-export function slowBootWarning(boot: BootTime | undefined): Text | undefined {
+export function slowBootWarning(boot: BootTime | undefined): string | undefined {
   if (boot?.seconds === undefined || boot.limit === undefined || boot.seconds < boot.limit * 0.8) return undefined;
-  return say`its last boot took ${Math.ceil(boot.seconds)} s, and after a reboot or a crash systemd allows ${boot.limit} s (TimeoutStartSec). To raise the limit, install the output of: ${commandToType('generate systemd-override')}`;
+  return `its last boot took ${Math.ceil(boot.seconds)} s, and after a reboot or a crash systemd allows ${boot.limit} s (TimeoutStartSec). To raise the limit, install the output of: ${commandToType('generate systemd-override')}`;
 }

@@ -1,4 +1,4 @@
-import { commandInSh, type Text } from '../../advice.js';
+import { commandInSh } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { isWindows } from '../../platform.js';
 import { type Container, containerText } from '../../ssh/container.js';
@@ -93,7 +93,7 @@ export class ComposeProject {
   }
 
   /** A command of Compose for this project, as the user can type it on the engine's machine. */
-  commandToType(...words: readonly string[]): Text {
+  commandToType(...words: readonly string[]): string {
     return commandInSh([...engineOf(this.#container), 'compose', ...this.#options, ...words]);
   }
 

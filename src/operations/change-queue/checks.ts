@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -135,7 +135,7 @@ function changeFindings(
       'warning',
       vhost.defaultQueueType === 'quorum' ? becoming('classic') : [],
       'the default queue type is quorum, so clients get error 406 if they declare these without a type',
-      say`Change the default of the virtual host.${first} Type: ${setDefault}`,
+      `Change the default of the virtual host.${first} Type: ${setDefault}`,
     ),
   ];
 }

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { getListeners } from '../../api/overview.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { joinNames, messageOf, type Subject } from '../../checks/finding.js';
@@ -118,7 +118,7 @@ export function nodes({ nodes: all, running: versions }: Facts): readonly Verdic
       level: 'blocker',
       problem: 'not all nodes run, so this report can lack transient queues and clients',
       objects: down.map(({ name }) => toSubject(name)),
-      advice: say`Check again when they run. To see their state: ${commandToType('health')}`,
+      advice: `Check again when they run. To see their state: ${commandToType('health')}`,
     });
   }
   if (versions.length > 1)

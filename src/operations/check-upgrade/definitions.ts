@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { consumerItems } from '../../api/connections.js';
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
@@ -73,7 +73,7 @@ function ownFinding(
 
 const providerFinding = ({ problem }: Refusal, members: readonly LiveObject[]): RunFinding => ({
   level: 'warning',
-  problem: problem,
+  problem,
   objects: members.map(toSubject),
   advice: 'These policies belong to the provider of the cluster. Make sure that its upgrade corrects them.',
 });
@@ -91,20 +91,20 @@ const changes: Readonly<Record<string, string>> = {
     'Remove queue-master-locator from each policy, and from the script that sets it. From 4.0 on, queue-leader-locator replaces it.',
 };
 
-function locatorAdvice({ kind, vhost, name, fields }: LiveObject): Text {
+function locatorAdvice({ kind, vhost, name, fields }: LiveObject): string {
   const operator = kind === 'operator_policies';
   if (Object.keys(asRecord(fields.definition)).length > 1)
-    return say`For the policy ${name}: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
-  return say`The policy ${name} sets nothing else. Check that no policy of lower priority would take over, then delete it: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
+    return `For the policy ${name}: ${commandToType('update_policy', [name], { vhost, operator, unset: 'queue-master-locator' })}`;
+  return `The policy ${name} sets nothing else. Check that no policy of lower priority would take over, then delete it: ${commandToType(operator ? 'clear_operator_policy' : 'clear_policy', [name], { vhost })}`;
 }
 
 /** An exclusive queue ends with its connection, and only a classic queue can be deleted on conditions. */
-function deletionAdvice(members: readonly LiveObject[]): readonly Text[] {
+function deletionAdvice(members: readonly LiveObject[]): readonly string[] {
   const queue = members.find(({ fields }) => fields.type === 'classic' && fields.exclusive !== true);
   if (queue === undefined) return [];
   return [
     'An existing queue cannot change. When the old application has stopped, delete each one, which also deletes its bindings:',
-    say`  ${commandToType('delete_queue', [queue.name], { vhost: queue.vhost, 'if-empty': true, 'if-unused': true })}`,
+    `  ${commandToType('delete_queue', [queue.name], { vhost: queue.vhost, 'if-empty': true, 'if-unused': true })}`,
   ];
 }
 

@@ -1,4 +1,4 @@
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
 import { joinNames, queueName, type Subject } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
@@ -68,23 +68,23 @@ function queuesOf(policies: readonly MirroringPolicy[], role: 'convertible' | 's
 const namesOfStaying = (policies: readonly MirroringPolicy[]): string =>
   joinNames(queuesOf(policies, 'staying').map(({ vhost, name }) => queueName(vhost, name)));
 
-function upgradeAdvice({ to }: Facts): Text {
+function upgradeAdvice({ to }: Facts): string {
   const options = { to, via: 'auto', 'migrate-queues': true, khepri: hasFeature(to, 'khepri_only') };
-  return say`With SSH, an upgrade ends the mirroring on its way: ${commandToType('rolling-upgrade', ['plan'], options)}`;
+  return `With SSH, an upgrade ends the mirroring on its way: ${commandToType('rolling-upgrade', ['plan'], options)}`;
 }
 
-function conversionAdvice(policies: readonly MirroringPolicy[]): readonly (Text | false)[] {
+function conversionAdvice(policies: readonly MirroringPolicy[]): readonly (string | false)[] {
   const [vhost, ...others] = new Set(queuesOf(policies, 'convertible').map((queue) => queue.vhost));
   const staying = namesOfStaying(policies);
   return [
     'To convert the queues over HTTP alone, begin with this command, and check again afterwards:',
-    say`  ${commandToType('migrate-queues plan', [], { vhost: others.length === 0 ? vhost : undefined })}`,
+    `  ${commandToType('migrate-queues plan', [], { vhost: others.length === 0 ? vhost : undefined })}`,
     staying !== '' && `These queues stay classic and will have no mirror: ${staying}.`,
     ...policies.flatMap(lackWarnings).map((text) => `${text}.`),
   ];
 }
 
-function policyAdvice(policies: readonly MirroringPolicy[], facts: Facts): readonly (Text | false)[] {
+function policyAdvice(policies: readonly MirroringPolicy[], facts: Facts): readonly (string | false)[] {
   const providers = policies.filter((one) => belongsToProvider(one, facts));
   const own = policies.filter((one) => !providers.includes(one));
   const staying = namesOfStaying(providers);

@@ -39,7 +39,7 @@ function toJson(verdict: Verdict) {
   const { check, level, problem, objects = [], advice, separator } = verdict;
   const hasOwnLines = advice !== undefined && separator === undefined;
   const message = hasOwnLines ? problem : messageOf(verdict);
-  return { check, level, message, objects, ...(hasOwnLines && { advice: String(advice) }) };
+  return { check, level, message, objects, ...(hasOwnLines && { advice }) };
 }
 
 export const unknown = (check: string, problem: string): Verdict => ({

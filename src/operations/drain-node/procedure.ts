@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
 import {
@@ -148,7 +148,7 @@ const checks: Readonly<Record<string, Check>> = {
         check: 'stop-hook',
         ...stopHookWarning(
           name,
-          say`Before the pod is deleted or evicted: ${commandToType('revive', [], { node: name })}`,
+          `Before the pod is deleted or evicted: ${commandToType('revive', [], { node: name })}`,
         ),
       })),
   membership,

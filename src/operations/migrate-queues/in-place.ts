@@ -1,4 +1,3 @@
-import type { Text } from '../../advice.js';
 import { changeVhost } from '../../cluster/vhosts.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
 import { CheckFailed } from '../../errors.js';
@@ -300,7 +299,7 @@ export async function cleanUp(run: MigrationRun): Promise<void> {
   await run.deleteRecord();
 }
 
-async function mirroringHint({ api, version, record, engine }: MigrationRun): Promise<readonly Text[]> {
+async function mirroringHint({ api, version, record, engine }: MigrationRun): Promise<readonly string[]> {
   // An upgrade that started this run changes the policies itself.
   if (engine.plan.options.partOf !== undefined || record.command !== undefined) return [];
   const { migration }: MigrationRunOptions = engine.plan.options;

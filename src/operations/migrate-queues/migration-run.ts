@@ -1,4 +1,4 @@
-import { type Advice, commandToType } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
@@ -125,7 +125,7 @@ export class MigrationRun {
   }
 
   /** Returns the command that continues or ends this run. */
-  command(action: 'resume' | 'abort' | 'status'): Advice {
+  command(action: 'resume' | 'abort' | 'status'): string {
     return commandToType(commandOfRun({ ...this.engine.plan.options, kind: this.record.command ?? 'migrate-queues' }), [
       action,
     ]);

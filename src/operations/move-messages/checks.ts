@@ -1,6 +1,6 @@
 // The checks that both kinds of move have.
 
-import { commandToType, lines, say, type Text } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { checkAlarms } from '../../api/health.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
@@ -24,12 +24,12 @@ export interface Planned {
   readonly verdicts: readonly Verdict[];
 }
 
-export const blocker = (problem: string, advice?: Text): RunFinding => ({ level: 'blocker', problem, advice });
+export const blocker = (problem: string, advice?: string): RunFinding => ({ level: 'blocker', problem, advice });
 
 export const allowsLoss = ({ overrides }: RunOptions): boolean => overrides.includes('message-loss');
 
 /** A blocker that --allow-message-loss turns into a warning. */
-export const riskOfLoss = (options: RunOptions, problem: string, advice?: Text): RunFinding =>
+export const riskOfLoss = (options: RunOptions, problem: string, advice?: string): RunFinding =>
   allowsLoss(options)
     ? { level: 'warning', problem, advice }
     : { ...blocker(problem, advice), override: 'message-loss' };
@@ -40,7 +40,7 @@ export async function missingQueue(api: ManagementApi, vhost: string, name: stri
   const likely = nearest(name, names);
   const advice =
     likely === undefined
-      ? say`To list its queues: ${commandToType('list_queues', [], { vhost })}`
+      ? `To list its queues: ${commandToType('list_queues', [], { vhost })}`
       : `Did you mean ${likely}?`;
   return blocker(`vhost "${vhost}" has no queue ${name}`, advice);
 }
@@ -55,7 +55,7 @@ export function unfitness({ name, type, definition }: QueueFacts): string | unde
 export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
   const problem = unfitness(queue);
   if (problem !== undefined) return [blocker(problem)];
-  return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer`, say`Check: ${commandToType('health')}`)];
+  return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer`, `Check: ${commandToType('health')}`)];
 }
 
 /** Warns if a target can delete messages after they have arrived. */
@@ -99,9 +99,9 @@ export function checkRoom(
   return [{ level: 'warning', problem }];
 }
 
-function partAdvice({ vhost, source, to }: MoveOptions, room: number): Text | undefined {
+function partAdvice({ vhost, source, to }: MoveOptions, room: number): string | undefined {
   const part = commandToType('move-messages', ['run', source], { vhost, to, limit: String(room) });
-  return to === undefined ? undefined : say`To move what fits: ${part}`;
+  return to === undefined ? undefined : `To move what fits: ${part}`;
 }
 
 /** Describes the alarms, which block every publisher. Undefined if there is no alarm. */
@@ -120,5 +120,5 @@ export async function checkPermissions(api: ManagementApi, vhost: string): Promi
   if (permissions === undefined || permissions.some((row) => row.user === user)) return [];
   if (!(await isFound(getUser(api, user)))) return [];
   const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost });
-  return [blocker(`user ${user} has no permissions in vhost "${vhost}"`, say`Grant them: ${grant}`)];
+  return [blocker(`user ${user} has no permissions in vhost "${vhost}"`, `Grant them: ${grant}`)];
 }

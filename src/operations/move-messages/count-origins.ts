@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.js';
 import { countQueue } from '../../amqp/count-queue.js';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
@@ -37,8 +37,7 @@ export async function countOrigins(
       'amqp-url': cluster.amqpUrl,
       'allow-message-loss': allowsLoss(options),
     });
-    const advice =
-      fitting > 0 ? say`Return them in parts: ${part}` : 'Move them with --to, which holds only one batch.';
+    const advice = fitting > 0 ? `Return them in parts: ${part}` : 'Move them with --to, which holds only one batch.';
     return { memory: [blocker(problem, advice)] };
   };
   const guard = await MemoryGuard.open(cluster.api, vhost, queue);

@@ -1,7 +1,7 @@
 // A move holds the cluster's lock only while it works. A pause leaves every message in a queue, so the move then steps
 // aside, and keeps out only another move from the same queue.
 
-import { type Advice, commandToType } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { TagNeeded } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
@@ -101,7 +101,7 @@ export const lockOfNewMove = (action: Action, { vhost, source }: MoveOptions): L
   },
 });
 
-const commandFor = (action: Action, { lock }: PausedMove): Advice =>
+const commandFor = (action: Action, { lock }: PausedMove): string =>
   commandToType('move-messages', [action, lock.run], { 'take-over': !isOwn(lock) });
 
 function pausedError(move: PausedMove): Locked {

@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { amqp10Losses } from '../../amqp/amqp10.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -142,15 +142,15 @@ function checkDeliveryLimit(options: RunOptions, source: QueueFacts, version: st
   return [riskOfLoss(options, problem, liftAdvice(moveOptionsOf(options).vhost, source, version))];
 }
 
-function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFacts, version: string): Text {
+function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFacts, version: string): string {
   const { policy } = definition;
   const hasDefault = hasFeature(version, 'default_delivery_limit');
   if (definition.arguments?.['x-delivery-limit'] !== undefined)
     return 'Move its messages to a queue without a limit first, with --to.';
   if (policy && !hasDefault) return `Remove delivery-limit from policy ${policy}, or from its operator policy.`;
   if (policy)
-    return say`Unless an operator policy sets it, raise the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: `delivery-limit=${highDeliveryLimit}` })}`;
+    return `Unless an operator policy sets it, raise the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: `delivery-limit=${highDeliveryLimit}` })}`;
   if (!hasDefault || deliveryLimit !== 20) return 'Lift the limit in its operator policy.';
   const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);
-  return say`Raise the limit: ${commandToType('set_policy', [`${name}-delivery-limit`, pattern, `{"delivery-limit":${highDeliveryLimit}}`], { vhost, 'apply-to': 'queues' })}`;
+  return `Raise the limit: ${commandToType('set_policy', [`${name}-delivery-limit`, pattern, `{"delivery-limit":${highDeliveryLimit}}`], { vhost, 'apply-to': 'queues' })}`;
 }

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, lines, say, type Text } from '../../advice.js';
+import { commandOnMachine, commandToType, lines } from '../../advice.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
@@ -48,10 +48,10 @@ function signOfLife(
   mayBeForced: boolean,
 ): RunFinding | undefined {
   const { name, machine } = node;
-  const blocker = (problem: string, advice?: Text): RunFinding => ({ level: 'blocker', node: name, problem, advice });
+  const blocker = (problem: string, advice?: string): RunFinding => ({ level: 'blocker', node: name, problem, advice });
   if (answersSurvivor || hasBroker(node)) {
-    const look = say`To see what keeps it apart: ${commandToType('doctor', [name])}`;
-    const stop = say`To give it up, stop it, ${commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit])}`;
+    const look = `To see what keeps it apart: ${commandToType('doctor', [name])}`;
+    const stop = `To give it up, stop it, ${commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit])}`;
     return blocker('still answers, so it is not gone', lines(!mayBeForced && look, stop));
   }
   if (machine === undefined) {
@@ -64,8 +64,8 @@ function signOfLife(
   if (machine.data === undefined || compareData(node, [survivor]) === 'different') return undefined;
   const mayStart = !(mayBeForced || machine.damaged || survivor.machine?.givenUp?.includes(name));
   const advice = lines(
-    mayStart && say`Start it, which loses nothing: ${commandToType('start-node', [name])}`,
-    say`To give it up, move its data away, ${commandOnMachine(name, ['mv', '-T', machine.directory, `${machine.directory}.gone`])}`,
+    mayStart && `Start it, which loses nothing: ${commandToType('start-node', [name])}`,
+    `To give it up, move its data away, ${commandOnMachine(name, ['mv', '-T', machine.directory, `${machine.directory}.gone`])}`,
   );
   return blocker('is stopped, but its machine answers and has its data, so it could return', advice);
 }

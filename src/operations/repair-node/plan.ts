@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { commandOnMachine, commandToType, lines, say } from '../../advice.js';
+import { commandOnMachine, commandToType, lines } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { isStreamCoordinator, listDeadReplicas } from '../../checks/dead-replicas.js';
 import { joinNames, queueSubjects } from '../../checks/finding.js';
@@ -222,9 +222,9 @@ export function rejoinObstacles(data: DataContents, node: string, isListed: bool
   const problem = `${data.directory} cannot be set aside: a part of the data is in ${data.moved.join(' and ')}`;
   const advice = lines(
     'To join it by hand, without the messages that only this node has, stop its broker.',
-    isListed && say`Remove it from the members: ${commandToType('remove-node', [node])}`,
-    say`Move its data aside, ${commandOnMachine(node, ['sh', '-ec', moves.join('; ')])}`,
-    say`Start its broker, then run: ${commandToType('add-node', [node], { 'with-replicas': true, 'sync-cookie': true })}`,
+    isListed && `Remove it from the members: ${commandToType('remove-node', [node])}`,
+    `Move its data aside, ${commandOnMachine(node, ['sh', '-ec', moves.join('; ')])}`,
+    `Start its broker, then run: ${commandToType('add-node', [node], { 'with-replicas': true, 'sync-cookie': true })}`,
   );
   return [{ level: 'blocker', problem, advice }];
 }

@@ -1,6 +1,6 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
@@ -135,7 +135,7 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
   if (needy[0] !== undefined) {
     const status = commandToType('quorum_status', [needy[0].name], { vhost: needy[0].vhost });
     const problem = `the other replicas of these queues have no majority: ${titles(needy)}`;
-    const advice = say`Bring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
+    const advice = `Bring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
     found.push({ level: 'blocker', node, problem, advice });
   }
   if (sole[0] === undefined) return found;
@@ -146,6 +146,6 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
       { level: 'blocker', node, problem: `${problem}\nThey would start empty.`, override: 'queue-loss' },
     ];
   const deletion = commandToType('delete_queue', [sole[0].name], { vhost: sole[0].vhost });
-  const advice = say`After a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nTo give one up, first copy the directory quorum in the node's data, because this deletes its files: ${deletion}`;
+  const advice = `After a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nTo give one up, first copy the directory quorum in the node's data, because this deletes its files: ${deletion}`;
   return [...found, { level: 'blocker', node, problem, advice }];
 }

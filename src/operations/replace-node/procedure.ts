@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
@@ -226,7 +226,7 @@ async function checkReplacementIsNew({ stateDirectory, cluster }: RunConsole, pl
   }
   const size = plan.members.length + 1;
   const problem = `${newNode.name} is already a member: it cannot replace ${oldNode.name}, and the cluster would have ${size} node${size === 1 ? '' : 's'}`;
-  const advice = say`Specify a new node that is not a member yet. Or, to shrink the cluster:\n  ${commandToType('remove-node', [oldNode.name])}`;
+  const advice = `Specify a new node that is not a member yet. Or, to shrink the cluster:\n  ${commandToType('remove-node', [oldNode.name])}`;
   return [{ check: 'replacement', level: 'blocker', node: newNode.name, problem, advice }];
 }
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { commandOnMachine, say } from '../../advice.js';
+import { commandOnMachine } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
@@ -29,7 +29,7 @@ export function partObstacles(node: BackedUpNode, { moved, obstacles, withMounts
     found.push({ problem, separator: '. ', advice: 'Mount it elsewhere, and link to it' });
   }
   if (closed.size > 0 && isWhole(node)) {
-    const advice = say`Mount any disk that belongs there, on every node. Then run ${create}`;
+    const advice = `Mount any disk that belongs there, on every node. Then run ${create}`;
     found.push({ problem: "its settings put data where the broker's user cannot write", separator: '. ', advice });
   }
   return found;

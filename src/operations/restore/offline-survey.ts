@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, lines, say, type Text } from '../../advice.js';
+import { commandOnMachine, commandToType, lines } from '../../advice.js';
 import { messageOf, type Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
@@ -113,7 +113,7 @@ export const newMachinesAdvice = (nodes: readonly BackedUpNode[], options: Resto
 const withoutDataAdvice = ({ backupDir = '' }: RestoreOptions): string =>
   `On new machines, first form a cluster with create-cluster, then run: ${commandToType('restore', [backupDir], { definitions: true, configuration: true })}`;
 
-const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): Text =>
+const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): string =>
   commandToType('restore', [backupDir], { configuration: true, data: true });
 
 interface Subject {
@@ -184,7 +184,7 @@ async function fileVerdicts(
   }
   if (changed.length === 0) return [];
   const problem = `these files are missing or differ from the backup: ${changed.join(', ')}`;
-  const advice = say`To restore them too, as a new machine needs: ${fullRestoreCommand(options)}`;
+  const advice = `To restore them too, as a new machine needs: ${fullRestoreCommand(options)}`;
   return [{ check: 'files', level: 'warning', node: node.name, problem, advice }];
 }
 
@@ -231,7 +231,7 @@ async function runningVerdicts(
   const use = await findUse(member, occupant, names);
   if (use === undefined) return [];
   const unit = occupant === member.name ? probe.unit : brokerUnit;
-  const stop = unit !== undefined && say`Run ${commandOnMachine(member.name, ['systemctl', 'stop', unit])}`;
+  const stop = unit !== undefined && `Run ${commandOnMachine(member.name, ['systemctl', 'stop', unit])}`;
   const advice = lines(`If its data is to be replaced, ${rule}`, stop);
   return [blocker(subject, 'down', { problem: `${occupant} is running and ${use}`, separator: '. ', advice })];
 }

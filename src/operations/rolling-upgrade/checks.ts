@@ -1,4 +1,3 @@
-import { say } from '../../advice.js';
 import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
 import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
@@ -93,7 +92,7 @@ function orAllAtOnce(check: Check, counterpart?: Check): Check {
     if (options.byEngine || !verdicts.some(isSolvable)) return verdicts;
     const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
     if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
-    const advice = say`Or upgrade with one outage of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
+    const advice = `Or upgrade with one outage of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
     return verdicts.map((one) => (isSolvable(one) ? withAdvice(one, advice) : one));
   };
 }

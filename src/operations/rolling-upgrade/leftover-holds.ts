@@ -1,4 +1,4 @@
-import { commandOnMachine, say } from '../../advice.js';
+import { commandOnMachine } from '../../advice.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { packageSystems } from '../../machines/packages/package-systems.js';
 import { unfinishedRun } from '../../runs/records/journal.js';
@@ -21,6 +21,6 @@ export function leftoverHoldWarnings(stateDirectory: string, plan: Plan): readon
     commandOnMachine(index === 0 ? 'each of these machines' : `machines with ${name}`, unholdArgv),
   );
   const problem = `run ${before.run} never finished and left rabbitmq-server held on ${names.join(', ')}. This run leaves it held, too`;
-  const advice = say`Release the hold ${releases.reduce((all, one) => say`${all}, or ${one}`)}`;
+  const advice = `Release the hold ${releases.reduce((all, one) => `${all}, or ${one}`)}`;
   return [{ check: 'lock', level: 'warning', problem, separator: '. ', advice }];
 }

@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { parseJson, printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -124,7 +124,7 @@ function missingParts(
 
 async function checkPlugin(api: ManagementApi, members: readonly QueryableMember[]): Promise<readonly RunFinding[]> {
   const plugin = 'rabbitmq_consistent_hash_exchange';
-  const advice = say`To enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
+  const advice = `To enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
   const nodes = await listNodes(api, ['name', 'running', 'enabled_plugins']);
   const found: RunFinding[] = [];
   for (const { name, node } of members) {
@@ -150,7 +150,7 @@ function checkExisting(
   missing: ShardLayout,
 ): readonly RunFinding[] {
   const { vhost, name, shards: count = 0 } = wanted;
-  const blocker = (problem: string, advice: Text): readonly RunFinding[] => [{ level: 'blocker', problem, advice }];
+  const blocker = (problem: string, advice: string): readonly RunFinding[] => [{ level: 'blocker', problem, advice }];
   const sameOrRename = 'Give the options that it was declared with, or choose another name.';
   if (exchange !== undefined && exchange.type !== hashExchangeType)
     return blocker(`exchange ${name} exists with the type ${exchange.type}`, 'Choose another name.');
@@ -161,7 +161,7 @@ function checkExisting(
     if ((parseShardName(shard.name)?.number ?? 0) > count)
       return blocker(
         `${shard.name} exists, and the number of shards cannot be reduced`,
-        say`To delete the sharded queue first: ${commandToType('delete-sharded-queue', ['run', name], { vhost })}`,
+        `To delete the sharded queue first: ${commandToType('delete-sharded-queue', ['run', name], { vhost })}`,
       );
     if (!shard.durable || shard.auto_delete)
       return blocker(`${shard.name} exists as a temporary queue`, 'Choose another name.');

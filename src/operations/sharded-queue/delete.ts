@@ -1,4 +1,4 @@
-import { commandToType, say, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
@@ -178,7 +178,7 @@ function referenceProblem(references: readonly string[]): string {
 const bindingProblem = ({ source, destination }: Binding): string =>
   `exchange ${source} routes messages to ${destination}, and the deletion would cut this route`;
 
-function unbindHint(binding: Binding): Text {
+function unbindHint(binding: Binding): string {
   const { vhost, source, destination, routing_key: key } = binding;
   const table = Object.keys(binding.arguments ?? {}).length > 0 ? printJson(binding.arguments) : undefined;
   const command =
@@ -192,7 +192,7 @@ function unbindHint(binding: Binding): Text {
           'routing-key': key,
           arguments: table,
         });
-  return say`Delete the binding first: ${command}`;
+  return `Delete the binding first: ${command}`;
 }
 
 const mayLoseMessages = ({ plan }: Engine): boolean => plan.options.overrides.includes('message-loss');

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import type { StartingNode } from '../../checks/survey/start-order.js';
@@ -21,7 +21,7 @@ export async function cookieWarnings(nodes: readonly StartingNode[]): Promise<re
       .filter((other) => machine?.givenUp?.includes(other.name))
       .map(({ name: node }): Verdict => {
         const problem = `was given up by ${name}, and must stay down`;
-        const advice = say`Remove it from the config file, or start only the survivor: ${commandToType('start-node', [name])}`;
+        const advice = `Remove it from the config file, or start only the survivor: ${commandToType('start-node', [name])}`;
         return { check: 'cookie', level: 'blocker', node, problem, separator: '. ', advice };
       }),
   );

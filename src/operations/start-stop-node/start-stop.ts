@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { joinNames, messageOf, queueName } from '../../checks/finding.js';
@@ -176,7 +176,7 @@ async function findBroker(
   );
   if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
   const probe = await member.service.probe();
-  const hint = say`Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
+  const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
   const { name: machine, container } = member.node.host;
   const blocker = brokerFindings({ name, machine, container, probe, action }, options, hint).find(
     ({ level }) => level === 'blocker',
@@ -209,7 +209,7 @@ async function assertLinksLoseNothing({ cluster, flags, note }: BrokerCommandInp
   });
   throw new CheckFailed(`federation: ${found.problem}`, {
     node: member.name,
-    hint: lines(found.advice, say`Or stop it anyway: ${anyway}`),
+    hint: lines(found.advice, `Or stop it anyway: ${anyway}`),
   });
 }
 

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
@@ -155,7 +155,7 @@ export const stopCluster: Procedure = {
 };
 
 function unverifiedBlocker(name: string, where: string | undefined): Verdict {
-  const advice = say`To stop it anyway: ${commandToType('stop-node', [name], { 'stop-command': 'COMMAND', 'commands-on': where })}`;
+  const advice = `To stop it anyway: ${commandToType('stop-node', [name], { 'stop-command': 'COMMAND', 'commands-on': where })}`;
   return { check: 'down', level: 'blocker', node: name, problem: unverifiedMessage, separator: '. ', advice };
 }
 

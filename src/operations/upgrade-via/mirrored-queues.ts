@@ -1,6 +1,6 @@
 // Plans the steps that end the mirroring before the hop to 4.x.
 
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
@@ -62,7 +62,7 @@ export async function planMirroredQueues(
   const open = await readMigrations(cluster);
   if (open.length > 0) {
     const problem = `the migration of ${joinNames(open.map(({ vhost }) => vhost))} is unfinished`;
-    const advice = say`End it first: ${commandToType('migrate-queues status')}`;
+    const advice = `End it first: ${commandToType('migrate-queues status')}`;
     return withoutSteps({ check, level: 'blocker', problem, advice, separator: '. ' });
   }
   const vhosts = new Set(policies.filter(({ convertible }) => convertible.length > 0).map(({ vhost }) => vhost));
@@ -118,7 +118,7 @@ function mirroringBlocker(policies: readonly MirroringPolicy[]): Verdict {
     `RabbitMQ 4 has no mirrored queues, and refuses ha-mode: ${joinNames(policies.map(policyName))}`,
     ...(queues.size > 0 ? [`Mirrored queues: ${joinNames([...queues])}`] : []),
   ].join('\n');
-  const advice = say`Add --migrate-queues to convert them during the upgrade, or do it yourself first: ${commandToType('migrate-queues plan')}`;
+  const advice = `Add --migrate-queues to convert them during the upgrade, or do it yourself first: ${commandToType('migrate-queues plan')}`;
   return { check, level: 'blocker', override: 'deprecated-features', problem, advice };
 }
 
@@ -141,7 +141,7 @@ async function planVhost(cluster: Cluster, runNodes: RunNodes, options: Migratio
     outageSeconds: predictedSeconds,
     details,
   };
-  const ownRun = say`--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
+  const ownRun = `--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
   const withOwnRun = (verdict: Verdict) => (verdict.rule === 'selection' ? withAdvice(verdict, ownRun) : verdict);
   // Earlier steps enable the plugin and the feature flags. The boot definitions are checked once for the whole way.
   const own = verdicts.filter(({ check }) => !['plugins', 'flags', 'boot-definitions'].includes(check));
@@ -179,7 +179,7 @@ export function longerOutage(
   const { predictedSeconds: now = 0 } = parseMigration(plan.task);
   if (now <= Math.max(2 * confirmed, confirmed + 60)) return [];
   const problem = `the backlog has grown: the outage would last about ${duration(now)}, and the plan said ${duration(confirmed)}`;
-  const advice = say`Let the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;
+  const advice = `Let the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;
   return [{ check, level: 'blocker', problem, advice }];
 }
 

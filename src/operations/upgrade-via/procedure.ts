@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
@@ -77,7 +77,7 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
 function changedFile({ putStamp, options }: Plan, part: Plan): readonly Verdict[] {
   if (part.putStamp === undefined || part.putStamp === putStamp) return [];
   const problem = `${options.put} has changed since the plan was made`;
-  const advice = say`Abort this upgrade, and repeat its command: ${commandToType('rolling-upgrade', ['abort'])}`;
+  const advice = `Abort this upgrade, and repeat its command: ${commandToType('rolling-upgrade', ['abort'])}`;
   return [{ check: 'settings', level: 'blocker', problem, advice, separator: '. ' }];
 }
 

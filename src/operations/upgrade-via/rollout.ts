@@ -1,6 +1,6 @@
 // Puts the advised settings and a corrected boot file into an order that works.
 
-import { lines, say } from '../../advice.js';
+import { lines } from '../../advice.js';
 import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.js';
 import { mirrorSync } from '../../checks/preflight/cluster-health.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
@@ -16,8 +16,8 @@ const correctsBootFile = ({ rule }: Verdict): boolean => rule === 'boot-file';
 export function afterBoot(verdict: Verdict, options: RunOptions, version: string | false | undefined): Verdict {
   if (!correctsBootFile(verdict)) return verdict;
   const first = version
-    ? say`Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { ...inSeveralHops(options), to: version, erlang: false, 'migrate-queues': false, khepri: false })}`
-    : say`Roll out the settings before you type the commands below: ${restartWith(options.put ?? '', options.syncMirrors)}`;
+    ? `Upgrade to ${version} before you type the commands below: ${upgradeCommand(options, { ...inSeveralHops(options), to: version, erlang: false, 'migrate-queues': false, khepri: false })}`
+    : `Roll out the settings before you type the commands below: ${restartWith(options.put ?? '', options.syncMirrors)}`;
   return { ...verdict, advice: lines(first, verdict.advice) };
 }
 

@@ -1,4 +1,4 @@
-import { type Advice, commandToType } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { isOneEditApart } from '../../nearest.js';
 import type { Settings } from '../quorum/settings.js';
@@ -19,7 +19,7 @@ export const knownArguments = [
 ];
 
 /** Returns the command that gives a queue these arguments. An undefined value removes its argument. */
-export function changeQueueCommand(vhost: string, queue: string, changes: Settings): Advice {
+export function changeQueueCommand(vhost: string, queue: string, changes: Settings): string {
   const { 'x-queue-type': type, ...others } = changes;
   const keys = Object.keys(others);
   // A queue may be named like an action.

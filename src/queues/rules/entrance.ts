@@ -2,7 +2,7 @@
 // A consumer such as Celery retries by publishing to the exchange of its delivery, so the way must outlast the move.
 
 import { createHash } from 'node:crypto';
-import { commandToType, say, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { AccessRefused, LoginRefused } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listVhostPermissions, type Permission } from '../../api/permissions.js';
@@ -93,7 +93,7 @@ export const permits = (pattern: string | undefined, name: string): boolean | un
 interface Warning {
   readonly level: 'warning';
   readonly problem: string;
-  readonly advice: Text;
+  readonly advice: string;
 }
 
 /** Returns a warning for each user who may consume from a queue and publish, but not to its entrance. */
@@ -117,7 +117,7 @@ export function refusedRetries(
     const grant = commandToType('set_permissions', [user, configure, `${write}|${added}`, read], { vhost });
     const advice =
       more.length === 0
-        ? say`Grant it: ${grant}`
+        ? `Grant it: ${grant}`
         : `Extend its write pattern to ${entranceOf('QUEUE')} for each of its queues.`;
     const problem = `user ${user} ${lacks} the permission to write to exchange ${first}${others}. If its consumers retry to the exchange of a delivery, as Celery does, they lose the message`;
     return [{ level: 'warning', problem, advice }];

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
@@ -86,7 +86,7 @@ const rethrowWithNode =
   (node: string) =>
   (error: unknown): never => {
     if (!(error instanceof Unavailable)) throw error;
-    const advice = say`A backup needs every node. See which nodes run: ${commandToType('health')}`;
+    const advice = `A backup needs every node. See which nodes run: ${commandToType('health')}`;
     throw new Unavailable(`${node} cannot be backed up: ${error.message}`, {
       node,
       cause: error,

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import type { Wording } from '../../checks/finding.js';
 import { newClusterErlang } from '../../checks/preflight/erlang.js';
 import { type RunFinding, toVerdicts, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
@@ -143,13 +143,13 @@ function whyNotInstallable(
     return {
       problem: 'is still listed as a member',
       separator: '. ',
-      advice: say`If its data is lost, first remove it: ${commandToType('remove-node', [node])}`,
+      advice: `If its data is lost, first remove it: ${commandToType('remove-node', [node])}`,
     };
   }
   if (data !== undefined) {
     return {
       problem: `its machine is not bare: ${data}. --install never overwrites data`,
-      advice: say`To see what the node would lose by joining as it is: ${commandToType('add-node', ['plan', node], { node: first, 'sync-cookie': true })}`,
+      advice: `To see what the node would lose by joining as it is: ${commandToType('add-node', ['plan', node], { node: first, 'sync-cookie': true })}`,
     };
   }
   if (!isSupported)

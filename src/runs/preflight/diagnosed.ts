@@ -1,4 +1,4 @@
-import { commandToType, lines, say } from '../../advice.js';
+import { commandToType, lines } from '../../advice.js';
 import { goneForGoodAdvice } from '../../checks/lost-majority.js';
 import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -34,7 +34,7 @@ export async function withDiagnosis(
     if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'boot-failure')) return [verdict];
     if (symptoms.find((symptom) => symptom.node === node) !== verdict) return [];
     const removal =
-      kind === 'remove-node' && say`To remove it instead, first stop it: ${commandToType('stop-node', [node])}`;
+      kind === 'remove-node' && `To remove it instead, first stop it: ${commandToType('stop-node', [node])}`;
     return [
       { check, level: 'blocker', node, problem: incident.problem, advice: lines(explanation(incident), removal) },
     ];

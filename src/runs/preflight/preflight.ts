@@ -1,4 +1,3 @@
-import { say } from '../../advice.js';
 import { messageOf } from '../../checks/finding.js';
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
 import {
@@ -154,7 +153,7 @@ export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunO
     if (level !== 'blocker' || override === undefined || !overrides.includes(override)) return verdict;
     const note = `${messageOf(verdict).includes('\n') ? '\n' : ' '}(overridden by --allow-${override})`;
     if (advice === undefined) return { ...verdict, level: 'warning', problem: `${problem}${note}` };
-    return { ...verdict, level: 'warning', advice: say`${advice}${note}` };
+    return { ...verdict, level: 'warning', advice: `${advice}${note}` };
   });
 }
 

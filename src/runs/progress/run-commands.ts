@@ -17,8 +17,8 @@ export function runCommands(
   const line = (action: keyof RunCommands, allowed: readonly string[]) => {
     const words = run === undefined ? [] : [run];
     const options = { node, ...Object.fromEntries(allowed.map((name) => [`allow-${name}`, true])) };
-    if (hasSubcommands(command)) return String(commandToType(`${command} ${action}`, words, options));
-    return String(commandToType(command, [action, ...words], options));
+    if (hasSubcommands(command)) return commandToType(`${command} ${action}`, words, options);
+    return commandToType(command, [action, ...words], options);
   };
   return { resume: line('resume', overrides), abort: line('abort', overrides), status: line('status', []) };
 }

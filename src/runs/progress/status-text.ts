@@ -1,4 +1,4 @@
-import { commandLine } from '../../advice-text.js';
+import { commandLine } from '../../advice.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
@@ -168,7 +168,7 @@ export function rollbackText(
   // The install command comes first and the start command last. Those between them move the node's data.
   const isForWindows = (at: number) => windows && hasLocalCommands && (at === 0 || at === wayBack.length - 1);
   return [
-    [title, ...wayBack.map((argv, at) => `  ${isForWindows(at) ? commandLine({ argv }, true) : quoteWords(argv)}`)],
+    [title, ...wayBack.map((argv, at) => `  ${isForWindows(at) ? commandLine(argv, '', true) : quoteWords(argv)}`)],
   ];
 }
 

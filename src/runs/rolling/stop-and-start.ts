@@ -109,7 +109,7 @@ export const awaitBoot: Step = {
     if (context.engine.plan.options.kind === 'upgrade') await unmaskPackageUnit(context);
     const probe = await context.member.service.probe().catch(ifUnreachable(undefined));
     const warning = slowBootWarning(probe?.boot);
-    if (warning !== undefined) context.warn(String(warning));
+    if (warning !== undefined) context.warn(warning);
   },
 };
 

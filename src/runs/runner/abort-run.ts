@@ -110,7 +110,7 @@ function withNextStep(error: unknown): never {
   if (!isFailure || error.accept !== undefined) throw error;
   const hint = lines(error.hint, 'The run is still open. Fix the cause, then abort or resume it.');
   // JSON names the class, and the constructors of the subclasses differ.
-  throw Object.assign(error, { hint: String(hint) });
+  throw Object.assign(error, { hint });
 }
 
 /** Names the nodes that are out of service: those of the plan, and the members that have no turn in it. */

@@ -1,4 +1,4 @@
-import { commandToType, type Text } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { messageOf } from '../../checks/finding.js';
@@ -74,7 +74,7 @@ async function membersAllow(
   engine: Engine,
   names: readonly string[],
   options: FlagOptions,
-  obstacleIn: (members: readonly FlagMember[]) => Text | undefined,
+  obstacleIn: (members: readonly FlagMember[]) => string | undefined,
 ): Promise<boolean> {
   const members = await readMembers(engine);
   const obstacle = obstacleIn(members);
@@ -104,7 +104,7 @@ async function adviseFlags(engine: Engine, names: readonly string[]): Promise<vo
   warnLeftDisabled(engine, names, enableFlagsText(flags, await readMembers(engine)));
 }
 
-function warnLeftDisabled(engine: Engine, names: readonly string[], text: Text): void {
+function warnLeftDisabled(engine: Engine, names: readonly string[], text: string): void {
   engine.emit({ event: 'warning', message: `feature flags left disabled: ${names.join(', ')}. ${text}` });
 }
 

@@ -30,7 +30,7 @@ export async function mendOldQueues(engine: Engine): Promise<string | undefined>
   for (const { node } of [...engine.members, ...engine.outsiders].filter(({ name }) => members.includes(name))) {
     try {
       const left = await engine.stopwatch.waiting(() => mendThrough(node, engine));
-      return left.length === 0 ? undefined : String(obstacleText(left, node.name));
+      return left.length === 0 ? undefined : obstacleText(left, node.name);
     } catch (error) {
       if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
       reason ??= error.message;

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../advice.js';
+import { commandToType } from '../../advice.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import {
@@ -108,7 +108,7 @@ function acceptance(missing: string | undefined): ErrorFacts {
 }
 
 const checkQueues = () =>
-  say`Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
+  `Check the queues: ${commandToType('list_queues', ['name', 'messages'], { 'all-vhosts': true })}`;
 
 function notCompared({ plan }: Engine): { readonly event: 'note' | 'warning'; readonly message: string } {
   if (plan.options.kind === 'start-cluster') {
@@ -174,7 +174,7 @@ function mirrorWarnings(before: Baseline, after: Baseline): readonly Verdict[] {
   const names = missingFrom(after.unsynchronised ?? [], before.unsynchronised ?? []).map(nameOf);
   if (names.length === 0) return [];
   const problem = `some mirrors of ${joinNames(names)} are no longer synchronised`;
-  const advice = say`When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
+  const advice = `When the queue can be blocked for a while: ${commandToType('sync_queue', ['NAME'], { vhost: 'VHOST' })}`;
   return [{ check: 'verify', level: 'warning', problem, separator: '. ', advice }];
 }
 

@@ -48,7 +48,7 @@ export const failedTrial = (subject: string, { message, hint }: CliError): reado
 
 /** Names the node of a trial's findings, and hides secrets in them. They advise no command. */
 export const findingsOn = (node: string, findings: readonly RunFinding[], hide: Hide): readonly RunFinding[] =>
-  findings.map((one) => ({ ...one, node, problem: hide(one.problem), advice: one.advice && hide(`${one.advice}`) }));
+  findings.map((one) => ({ ...one, node, problem: hide(one.problem), advice: one.advice && hide(one.advice) }));
 
 /** Converts the findings of trials to the verdicts of a run. */
 export function toTrialVerdicts(findings: readonly RunFinding[], options: RunOptions): readonly Verdict[] {

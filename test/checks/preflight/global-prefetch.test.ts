@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { commandsIn, commandToType } from '../../../src/advice.js';
+import { commandToType } from '../../../src/advice.js';
 import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
 import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
 import { withPrefetchWays } from '../../../src/checks/preflight/global-prefetch.js';
@@ -48,16 +48,16 @@ test('one finding has all ways, and the advised file takes none of them', async 
   const keep = (pattern: string, put?: string) =>
     commandToType('rolling-upgrade', [], { 'keep-classic': pattern, put });
   const found = withSettingsFile(withPrefetchWays(verdicts, { keep, kept: '^old' }));
-  expect(found.map(({ advice }) => commandsIn(advice).map(({ argv }) => argv.join(' ')))).toEqual([
+  expect(found.map(({ advice }) => advice?.match(/(?<=^ +|: )(echo|rabbitctl) .*/gm))).toEqual([
     [
-      'echo deprecated_features.permit.global_qos = true',
-      'rabbitctl rolling-upgrade --keep-classic ^old|^(?:celery|mail\\.eu)$ --put 90-global_qos.conf',
-      'echo deprecated_features.permit.global_qos = false',
+      "echo 'deprecated_features.permit.global_qos = true' > 90-global_qos.conf",
+      "rabbitctl rolling-upgrade --keep-classic '^old|^(?:celery|mail'\\\\'.eu)$' --put 90-global_qos.conf",
+      "echo 'deprecated_features.permit.global_qos = false' > 90-global_qos.conf",
       'rabbitctl rolling-restart --put 90-global_qos.conf',
     ],
-    ['echo a.b = true', 'rabbitctl rolling-restart --put 90-b.conf'],
+    ["echo 'a.b = true' > 90-b.conf", 'rabbitctl rolling-restart --put 90-b.conf'],
   ]);
   expect(found[0]?.override).toBeUndefined();
   const [celery] = withPrefetchWays([{ ...ofVhost('a', 'celery'), rule: 'celery-prefetch' }], { keep });
-  expect(commandsIn(celery?.advice).map(({ argv }) => argv[2])).toEqual(['--keep-classic']);
+  expect(celery?.advice?.match(/(?<=(rabbitctl|echo) \S+ )\S+/g)).toEqual(['--keep-classic']);
 });

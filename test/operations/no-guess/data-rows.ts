@@ -206,7 +206,7 @@ export const dataRows = [
       change();
       const life = new Life(world.timeline, world.random.fork('advice'), thisSimulatedOwner(), {});
       const incident = await world.timeline.until(diagnoseNode(simulatedCluster(world, life), mq3));
-      scene.advice = String(incident?.advice ?? '');
+      scene.advice = incident?.advice ?? '';
       return incident?.problem ?? 'no incident';
     },
     isTaken: ({ advice = '' }) => advice.includes('repair-node'),

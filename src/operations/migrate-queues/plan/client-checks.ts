@@ -1,4 +1,4 @@
-import { commandToType, say, settingCommands } from '../../../advice.js';
+import { commandToType, settingCommands } from '../../../advice.js';
 import type { Consumer } from '../../../api/connections.js';
 import { defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.js';
 import { joinNames, type Subject } from '../../../checks/finding.js';
@@ -155,11 +155,11 @@ export async function refusalReminder(cluster: Cluster, migrated: readonly strin
     if (outcome === 'accepted') return [];
     const setType = commandToType('update_vhost_metadata', [name], { 'default-queue-type': 'classic' });
     const needsType = canRelax && defaultQueueType === undefined && !hasFeature(version, 'implicit_classic_type');
-    const advice = needsType ? say`They need a default type: ${setType}` : undefined;
+    const advice = needsType ? `They need a default type: ${setType}` : undefined;
     return [{ level: 'warning', problem: `In ${name}, ${refusalText(outcome)}.`, advice, separator: ' ' }];
   });
   if (first === undefined) return [];
-  const more = others.map(({ problem, advice }) => (advice ? say`${problem} ${advice}` : problem));
-  if (canRelax && !relaxedCheck) more.push(say`To accept them:\n${settingCommands(relaxedCheckSetting, 'true')}`);
+  const more = others.map(({ problem, advice }) => (advice ? `${problem} ${advice}` : problem));
+  if (canRelax && !relaxedCheck) more.push(`To accept them:\n${settingCommands(relaxedCheckSetting, 'true')}`);
   return [more.reduce(withAdvice<RunFinding>, first)];
 }

@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../../advice.js';
+import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { counted } from '../../../format/prose.js';
@@ -59,7 +59,7 @@ const unfitNodes = ({ nodes }: MigrationSurvey): readonly RunFinding[] =>
       level: 'blocker',
       node: node.name ?? '',
       problem,
-      advice: say`For the remedy: ${commandToType('health')}`,
+      advice: `For the remedy: ${commandToType('health')}`,
     };
   });
 
@@ -97,7 +97,7 @@ function nodeWarnings(
 }
 
 function missingFlag({ disabledFlags }: MigrationSurvey): readonly RunFinding[] {
-  const advice = say`Enable it: ${commandToType('enable_feature_flag', ['quorum_queue'])}`;
+  const advice = `Enable it: ${commandToType('enable_feature_flag', ['quorum_queue'])}`;
   return finding(
     disabledFlags.includes('quorum_queue'),
     'blocker',
@@ -112,7 +112,7 @@ export function missingPlugin(
   plugin: string,
   alternative = plugin,
 ): readonly RunFinding[] {
-  const advice = say`Enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
+  const advice = `Enable it: ${commandToType('plugins enable', [plugin], { 'all-nodes': true })}`;
   return nodes.flatMap(({ name = '', running, enabled_plugins = [], applications = [] }): readonly RunFinding[] => {
     const current = settings.find(({ node }) => node === name)?.applications ?? [];
     const present = [...enabled_plugins, ...applications.map((application) => application.name), ...current];
@@ -188,5 +188,5 @@ const leftovers = ({ vhostNames }: MigrationSurvey): readonly Verdict[] =>
       check: 'speed',
       level: 'warning',
       problem: `virtual host ${name} holds the test messages of another measurement`,
-      advice: say`If that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
+      advice: `If that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
     }));

@@ -1,4 +1,3 @@
-import type { Text } from '../../../advice.js';
 import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
@@ -8,7 +7,7 @@ export function about(
   level: RunFinding['level'],
   objects: readonly { readonly name?: string }[],
   summary: string,
-  advice?: Text,
+  advice?: string,
 ): readonly RunFinding[] {
   const names = joinNames([...new Set(objects.map(({ name = '' }) => name))]);
   return objects.length > 0 ? [{ level, summary, problem: `${summary}: ${names}`, advice }] : [];
@@ -18,7 +17,7 @@ export const finding = (
   applies: boolean,
   level: RunFinding['level'],
   problem: string,
-  advice?: Text,
+  advice?: string,
 ): readonly RunFinding[] => (applies ? [{ level, problem, advice }] : []);
 
 /** Marks a finding that advises --pattern, --drop or --into, which an upgrade does not have. */

@@ -1,4 +1,4 @@
-import { commandToType, optionToAdd, say } from '../../../advice.js';
+import { commandToType, optionToAdd } from '../../../advice.js';
 import { withSettingsFile } from '../../../checks/preflight/advised-settings.js';
 import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.js';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
@@ -74,7 +74,7 @@ export async function planMigration(
     kept: selection['keep-classic'],
     keep: (pattern) =>
       isPart
-        ? say`Repeat the upgrade's command with ${optionToAdd('--keep-classic', pattern)} after: ${commandToType('rolling-upgrade', ['abort'])}`
+        ? `Repeat the upgrade's command with ${optionToAdd('--keep-classic', pattern)} after: ${commandToType('rolling-upgrade', ['abort'])}`
         : migrationCommandLine({ ...selection, 'keep-classic': pattern }),
   };
   const plan = {

@@ -1,4 +1,4 @@
-import { commandToType, type Text } from '../../../advice.js';
+import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import { joinNames } from '../../../checks/finding.js';
 import { toStored } from '../../../checks/preflight/verdict.js';
@@ -79,12 +79,12 @@ export function migrationJson(plan: MigrationPlan): object {
   };
 }
 
-export function migrationText(plan: MigrationPlan, leftovers: readonly Text[] = []): string {
+export function migrationText(plan: MigrationPlan, leftovers: readonly string[] = []): string {
   const { survey, selection, vhosts, verdicts } = plan;
   const withWork = vhosts.filter((vhost) => convertedQueues(vhost).length > 0);
   const isBrief = vhosts.length > mostDescribed;
   const commands = firstLines(isBrief ? largestFirst(withWork) : withWork, ({ name }) =>
-    String(migrationCommandLine({ ...selection, vhost: name })),
+    migrationCommandLine({ ...selection, vhost: name }),
   );
   const next =
     withWork.length === 0 ? 'Nothing to convert.' : ['To start:', ...commands.map((line) => `  ${line}`)].join('\n');

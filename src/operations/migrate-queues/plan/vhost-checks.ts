@@ -1,4 +1,4 @@
-import { commandToType, say } from '../../../advice.js';
+import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
@@ -104,7 +104,7 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
     ({ name, exclusive, auto_delete }) => exclusive || (auto_delete && consumed.has(name)),
   );
   return [
-    ...about('blocker', down, 'queues are not running', say`For the cause: ${commandToType('health')}`),
+    ...about('blocker', down, 'queues are not running', `For the cause: ${commandToType('health')}`),
     ...about('blocker', unaddressable, 'HTTP cannot address the names of queues', 'Leave them out with --pattern.').map(
       advisingSelection,
     ),
@@ -112,7 +112,7 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
       'warning',
       stale,
       'mirrors are not synchronised, so a node failure during the move can lose messages',
-      say`Synchronise ${stale.length > 1 ? 'each, such as the first' : 'it'}: ${commandToType('sync_queue', [stale[0]?.name ?? ''], { vhost: vhost.name })}`,
+      `Synchronise ${stale.length > 1 ? 'each, such as the first' : 'it'}: ${commandToType('sync_queue', [stale[0]?.name ?? ''], { vhost: vhost.name })}`,
     ),
     ...about(
       'warning',
@@ -278,7 +278,7 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
   const inner = connections.filter(({ name }) => name?.startsWith('<'));
   const sharing = [...connections.filter((connection) => !inner.includes(connection)), ...links];
   return [
-    ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions`, say`Grant them: ${grant}`),
+    ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions`, `Grant them: ${grant}`),
     ...about(
       into === undefined ? 'blocker' : 'warning',
       sharing,

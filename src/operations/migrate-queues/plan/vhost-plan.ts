@@ -1,4 +1,4 @@
-import { type Advice, commandToType } from '../../../advice.js';
+import { commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
 import { flagsOf } from '../../../cluster/runs/command-line.js';
@@ -55,7 +55,7 @@ export function migrationCommandLine({
   'default-queue-type': defaultQueueType,
   'delivery-limit': deliveryLimit,
   'keep-classic': keepClassic,
-}: Selection): Advice {
+}: Selection): string {
   const flags = flagsOf({
     vhost,
     pattern,

@@ -1,4 +1,4 @@
-import { type Advice, commandToType, say } from '../../../advice.js';
+import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { joinNames } from '../../../checks/finding.js';
@@ -34,7 +34,7 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
       'blocker',
       leftovers,
       'the holding queues of another migration exist',
-      say`To inspect it: ${commandToType('migrate-queues status')}`,
+      `To inspect it: ${commandToType('migrate-queues status')}`,
     ),
     ...pendingDeadLetters(vhost.queues.filter(({ name = '' }) => held.has(name))),
     ...(converted.length === 0 ? [] : lockOutLosses(vhost, held, plan.seconds, version)),
@@ -99,8 +99,8 @@ export const isTight = (limit: unknown, queues: number): boolean =>
   Number(limit) >= 0 && Number(limit) < 3 * queues + 20;
 
 /** The command replaces all limits, so it repeats the others. */
-export const connectionLimitAdvice = ({ name, limits }: VhostSurvey): Advice =>
-  say`Raise the limit: ${commandToType('set_vhost_limits', [printJson({ ...limits, 'max-connections': 2 })], { vhost: name })}`;
+export const connectionLimitAdvice = ({ name, limits }: VhostSurvey): string =>
+  `Raise the limit: ${commandToType('set_vhost_limits', [printJson({ ...limits, 'max-connections': 2 })], { vhost: name })}`;
 
 export function exchangeShovelWarning({ name, exchangeShovels = [] }: VhostSurvey): readonly Verdict[] {
   if (exchangeShovels.length === 0) return [];
