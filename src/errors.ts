@@ -9,13 +9,13 @@ export interface Acceptance {
 /** Optional details of an error. */
 export interface ErrorFacts {
   /** What the reader can do next: one or more short lines. */
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   /** Defaults to that of the cause. */
   readonly accept?: Acceptance | undefined;
   /** The words that should replace an option, which is named without dashes. The error then shows the whole line. */
   readonly correction?: { readonly option: string; readonly words: readonly string[] };
   /** The node that the error concerns. */
-  readonly node?: string;
+  readonly node?: string | undefined;
   /** Overrides the default exit code where the node tool uses a different one. */
   readonly exitCode?: number;
   /** Keeps the same exit code with a JSON formatter. */

@@ -27,7 +27,7 @@ export function fileError(cause: unknown, file: string, use: FileUse, wayOut?: s
   const verb = use === 'read' ? 'read' : 'written';
   return new FileError(`${file} cannot be ${verb}: ${reason}${reasons[code] === undefined ? '' : ` (${code})`}`, {
     exitCode: exitCodeOf(code, use),
-    ...(hint !== undefined && { hint }),
+    hint,
     cause,
   });
 }

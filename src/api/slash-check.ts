@@ -103,7 +103,7 @@ export async function testSlashHandling(api: ManagementApi, options: RequestOpti
       if (isRefusal(error)) return 'other';
       if (!(error instanceof ApiUnavailable) || !error.reached) throw error;
       const { why, message, hint } = error;
-      throw new ApiUnavailable(why, message, { reached: false, cause: error, ...(hint !== undefined && { hint }) });
+      throw new ApiUnavailable(why, message, { reached: false, cause: error, hint });
     }
   };
   const answer = await ask(testPath);

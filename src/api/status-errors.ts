@@ -35,7 +35,7 @@ export function explainRefusal(refusal: RefusedRequest): Error {
   const answer = parseErrorBody(refusal.text);
   const reason = extractReason(answer);
   const unavailable = (why: UnavailableReason, message: string, hint?: string) =>
-    new ApiUnavailable(why, message, { reached: true, status, ...(hint !== undefined && { hint }) });
+    new ApiUnavailable(why, message, { reached: true, status, hint });
 
   if (status >= 300 && status < 400) {
     const target = redactLocation(refusal.location);

@@ -1,8 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown, CliError, Interrupted } from '../errors.js';
-import type { BrokerProbe } from '../machines/broker/broker-service.js';
-import { nodeBroker } from '../machines/broker/broker-service.js';
+import { type BrokerProbe, nodeBroker } from '../machines/broker/broker-service.js';
 import type { Container } from '../ssh/container.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';

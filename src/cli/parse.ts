@@ -4,8 +4,7 @@ import { CliError, UsageError } from '../errors.js';
 import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.js';
 import type { Arguments, CommandClass, Flags } from './command.js';
 import { allFlags, takesSecret, usageLine } from './command-syntax.js';
-import type { GlobalFlags } from './flags/global.js';
-import { requestedFormatter } from './flags/global.js';
+import { type GlobalFlags, requestedFormatter } from './flags/global.js';
 import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './flags/input.js';
 
 export interface ParsedInput {

@@ -176,7 +176,7 @@ export class NoNodeAnswers extends Unavailable {
     super(message, {
       reached: failures.some(({ error }) => error.reached),
       cause: failures[0]?.error,
-      ...(failures[0]?.error.hint !== undefined && { hint: failures[0].error.hint }),
+      hint: failures[0]?.error.hint,
     });
     this.failures = failures;
     const reasons = failures.map(({ error }) => reasonCode(error));

@@ -1,6 +1,5 @@
 import { noSuchUser } from '../api/refusals.js';
-import type { User } from '../api/users.js';
-import { changeUser, explainRejectedPassword } from '../api/users.js';
+import { changeUser, explainRejectedPassword, type User } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';

@@ -1,6 +1,5 @@
 import { noSuchUser } from '../api/refusals.js';
-import type { User } from '../api/users.js';
-import { changeUser } from '../api/users.js';
+import { changeUser, type User } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';

@@ -199,10 +199,7 @@ function reworded(error: unknown): unknown {
   const [, vhost] = /^no_such_vhost, (.*)$/s.exec(message) ?? [];
   if (vhost !== undefined) return noSuchVhost(vhost)();
   const [term, sentence = ''] = sentences.find(([pattern]) => pattern.test(message)) ?? [];
-  return new DataError(term ? message.replace(term, sentence) : message, {
-    exitCode: 69,
-    ...(hint !== undefined && { hint }),
-  });
+  return new DataError(term ? message.replace(term, sentence) : message, { exitCode: 69, hint });
 }
 
 const sentences: readonly (readonly [RegExp, string])[] = [

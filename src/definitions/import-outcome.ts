@@ -35,7 +35,7 @@ export async function verifyImport(
   if (current instanceof CliError) {
     const message = `imported, but the result could not be verified: ${current.message}`;
     const { hint, exitCode } = current;
-    if (required) throw new CheckFailed(message, { ...(hint !== undefined && { hint }), exitCode, cause: current });
+    if (required) throw new CheckFailed(message, { hint, exitCode, cause: current });
     return note(message);
   }
   const problems = findImportMismatches(current, run.objects);
@@ -62,7 +62,7 @@ export async function explainFailedImport(error: unknown, run: FinishedImport): 
       exitCode: error.exitCode,
       hint: [...(error.hint === undefined ? [] : [error.hint]), ...lines].join('\n'),
       details: { ...error.details, ...details },
-      ...(error.node !== undefined && { node: error.node }),
+      node: error.node,
       sameInJson: true,
     });
   const listRest = `To list what is left to import: ${dryRunCommand(run)}`;

@@ -1,6 +1,5 @@
 import type { Term } from './erlang/term.js';
-import type { Formatter, Heading, RowFormatter } from './formatter.js';
-import { bracketedList } from './formatter.js';
+import { bracketedList, type Formatter, type Heading, type RowFormatter } from './formatter.js';
 import { jsonObject, jsonText } from './json-value.js';
 import type { Row } from './result.js';
 

@@ -23,7 +23,7 @@ export interface StoredShape {
 /** Checks a stored object or its JSON text. A missing version means 1. Throws NewerRecord, and UnreadableRecord for damage. */
 export function checkStored<T>(stored: unknown, { origin, fields, hint, newest = storedVersion }: StoredShape): T {
   const damaged = (problem: string, cause?: unknown) =>
-    new UnreadableRecord(`${origin} is damaged: ${problem}`, { cause, ...(hint !== undefined && { hint }) });
+    new UnreadableRecord(`${origin} is damaged: ${problem}`, { cause, hint });
   let value = stored;
   try {
     if (typeof stored === 'string') value = JSON.parse(stored);

@@ -36,7 +36,7 @@ export async function convertRabbitmqadminConf(text: string, file: string): Prom
   } catch (cause) {
     if (!(cause instanceof ConfigError)) throw cause;
     // The file is the command's input, not rabbitctl's own config.
-    throw new DataError(cause.message, { ...(cause.hint !== undefined && { hint: cause.hint }), cause });
+    throw new DataError(cause.message, { hint: cause.hint, cause });
   }
 }
 

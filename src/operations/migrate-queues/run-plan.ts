@@ -20,8 +20,7 @@ import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '..
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';
-import type { MigrationRunOptions, MigrationRunPlan } from './options.js';
-import { acceptsLoss } from './options.js';
+import { acceptsLoss, type MigrationRunOptions, type MigrationRunPlan } from './options.js';
 import { clusterVerdicts } from './plan/cluster-checks.js';
 import { allowedBy } from './plan/findings.js';
 import { entersWithoutConnection } from './plan/link-uris.js';

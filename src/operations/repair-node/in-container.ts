@@ -1,6 +1,5 @@
 // A container ends with its broker, and nothing can be run in it then. So a repair there stops only the application.
-import type { Check } from '../../checks/preflight/verdict.js';
-import { toVerdicts } from '../../checks/preflight/verdict.js';
+import { type Check, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { JoiningNode } from '../../checks/survey/joining-and-leaving.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { nodeBroker } from '../../machines/broker/broker-service.js';

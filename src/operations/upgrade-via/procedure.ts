@@ -92,7 +92,7 @@ const asPause =
   ({ state }: WayStep) =>
   (error: unknown): never => {
     if (!(error instanceof Locked)) throw error;
-    throw new Paused(state, error.message, { cause: error, ...(error.hint !== undefined && { hint: error.hint }) });
+    throw new Paused(state, error.message, { cause: error, hint: error.hint });
   };
 
 async function isDone(engine: Engine, step: WayStep, number: number): Promise<boolean> {
@@ -113,10 +113,7 @@ async function isDone(engine: Engine, step: WayStep, number: number): Promise<bo
 
 function pauseUnlessDone({ outcome, reason, node, message, hint }: RunResult, { state }: WayStep, title: string): void {
   if (outcome === 'done' || outcome === 'nothing-to-do') return;
-  throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, {
-    ...(node !== undefined && { node }),
-    ...(hint !== undefined && { hint }),
-  });
+  throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, { node, hint });
 }
 
 async function enableShovelPlugin({ members, stopwatch, signal }: Engine, timeout: number): Promise<void> {

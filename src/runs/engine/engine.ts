@@ -117,11 +117,7 @@ export async function runClusterState(
     if (error instanceof Interrupted) throw error;
     if (engine.signal.aborted) throw new Interrupted(`interrupted in ${state}`, { cause: error });
     if (!(error instanceof CliError) || error instanceof Locked || error instanceof Paused) throw error;
-    throw new Paused(state, error.message, {
-      ...(error.node !== undefined && { node: error.node }),
-      ...(error.hint !== undefined && { hint: error.hint }),
-      cause: error,
-    });
+    throw new Paused(state, error.message, { node: error.node, hint: error.hint, cause: error });
   }
 }
 

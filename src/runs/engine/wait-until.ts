@@ -104,8 +104,7 @@ class TimeLimit {
 
   /** Throws TimedOut if the limit had passed at that time. */
   check(time: number, reason: string, hint?: string, accept?: CliError['accept']): void {
-    if (time >= this.#end)
-      throw new TimedOut(`${this.message}: ${reason}`, { accept, ...(hint !== undefined && { hint }) });
+    if (time >= this.#end) throw new TimedOut(`${this.message}: ${reason}`, { accept, hint });
   }
 
   async sleep(ms: number, signal: AbortSignal): Promise<void> {

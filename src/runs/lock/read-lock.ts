@@ -76,7 +76,7 @@ export function rethrowWithStartHint({ nodes }: Cluster, error: unknown): never 
     hint: hint === undefined ? startHint : `${hint}\n${startHint}`,
     reached,
     cause: error,
-    ...(node !== undefined && { node }),
+    node,
   });
 }
 

@@ -1,8 +1,7 @@
 import { commandLine } from '../../advice.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import type { RunKind } from '../../cluster/runs/run-kind.js';
-import { runTitle } from '../../cluster/runs/run-kind.js';
+import { type RunKind, runTitle } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';

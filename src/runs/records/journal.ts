@@ -14,8 +14,7 @@ import {
 import { join } from 'node:path';
 import { homeDirectory } from '../../account.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import { planFields } from '../../cluster/runs/lock-record.js';
+import { type LockRecord, planFields } from '../../cluster/runs/lock-record.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
