@@ -2,7 +2,7 @@ import { containerOfNode } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import type { Host } from '../ssh/host.js';
 import { script } from '../ssh/script.js';
-import { type Diagnosis, ok, warning } from './diagnosis.js';
+import { type DoctorItem, ok, warning } from './doctor-item.js';
 import {
   formatNumber,
   type HealthFinding,
@@ -53,7 +53,7 @@ function lowerMedian(values: readonly number[]): number {
 }
 
 /** Compares one machine's clock with the local clock. */
-export function checkMachineClock(offset: ClockOffset | undefined): readonly Diagnosis[] {
+export function checkMachineClock(offset: ClockOffset | undefined): readonly DoctorItem[] {
   if (offset === undefined) return [];
   const skew = skewOf(offset.offset, offset.within);
   const problem =

@@ -10,7 +10,7 @@ import { headOf, hostOf } from '../config/addresses.js';
 import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
 import { compareVersions } from '../versions/capabilities.js';
-import { attempt, type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
+import { attempt, type Branch, type DoctorItem, failure, ok, skipped, warning } from './doctor-item.js';
 import type { InspectedMachine } from './machine-inspection.js';
 import { askEach } from './node-queries.js';
 
@@ -44,7 +44,7 @@ export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Pr
   return { title, items: [...connection, answered.item, user.item, proxy.item] };
 }
 
-async function checkNameAndPort(hostname: string, port: number): Promise<readonly Diagnosis[]> {
+async function checkNameAndPort(hostname: string, port: number): Promise<readonly DoctorItem[]> {
   const name = await attempt(
     'name',
     () => resolveHost(hostname),
@@ -94,14 +94,14 @@ function probePort(host: string, port: number): Promise<true> {
 }
 
 /** Attributes a failure to TLS, the login, or a server that is not RabbitMQ. */
-function classifyFailure(item: Diagnosis, error: CliError): readonly Diagnosis[] {
+function classifyFailure(item: DoctorItem, error: CliError): readonly DoctorItem[] {
   if (error instanceof NotPermitted) {
     return [ok('HTTP', 'a server answers'), { ...item, name: 'login' }];
   }
   return [error instanceof ApiUnavailable && error.why === 'tls' ? { ...item, name: 'TLS' } : item];
 }
 
-function checkUserTags({ name, tags }: { readonly name: string; readonly tags: readonly string[] }): Diagnosis {
+function checkUserTags({ name, tags }: { readonly name: string; readonly tags: readonly string[] }): DoctorItem {
   const problem = `${name}, tagged ${tags.join(', ') || 'with nothing'}`;
   if (tags.includes('administrator')) return ok('user', problem);
   const advice = `For operations on whole clusters ${tagHint('administrator', name)}`;
@@ -136,7 +136,7 @@ export async function checkPeerConnections(
   return { title, items: [...connections, ...cookies(inspected, others), ...versions(inspected, others)] };
 }
 
-async function checkConnection(from: Node, { node, machine }: InspectedNode): Promise<Diagnosis> {
+async function checkConnection(from: Node, { node, machine }: InspectedNode): Promise<DoctorItem> {
   if (machine.dead !== undefined) return skipped(node.name, 'not tested: its container does not run');
   const host = hostOf(node.name);
   // Where a node does not run, only its epmd can be tried.
@@ -159,7 +159,7 @@ echo "address $address"
 for port; do timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>/dev/null || echo "closed $port"; done
 `;
 
-function connectionDiagnosis(name: string, host: string, output: string, limit: string): Diagnosis {
+function connectionDiagnosis(name: string, host: string, output: string, limit: string): DoctorItem {
   if (output.startsWith('unresolved')) {
     return failure(
       name,
@@ -175,7 +175,7 @@ function connectionDiagnosis(name: string, host: string, output: string, limit: 
   return failure(name, `${host} (${address}) cannot be reached at port ${closed.join(', ')}`, advice);
 }
 
-function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
+function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly DoctorItem[] {
   const own = machine.facts?.cookieHash;
   const setting = [machine, ...others.map((other) => other.machine)].find(({ facts }) => facts?.cookieSetting)?.facts
     ?.cookieSetting;
@@ -193,7 +193,7 @@ function cookies({ machine }: InspectedNode, others: readonly InspectedNode[]): 
 }
 
 /** Compares the installed package versions; the running version may be older. */
-function versions({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly Diagnosis[] {
+function versions({ machine }: InspectedNode, others: readonly InspectedNode[]): readonly DoctorItem[] {
   const own = machine.facts?.version;
   if (own === undefined) return [];
   const different = others.flatMap(({ node, machine: { facts } }) =>

@@ -8,13 +8,13 @@ import { runAsOwner } from '../ssh/sudo.js';
 import { type ClockOffset, clockOffset } from './clock.js';
 import { type DeadContainer, explainContainer, readConsoleTail } from './container.js';
 import { type Descriptors, descriptorsIn } from './descriptors.js';
-import { attempt, type Diagnosis, ok, skipped } from './diagnosis.js';
+import { attempt, type DoctorItem, ok, skipped } from './doctor-item.js';
 import { type StaleName, staleNameIn } from './own-name.js';
 
 /** The facts about a node that could be collected from its machine. */
 export interface InspectedMachine {
   /** Results of the access checks: SSH login, then root. */
-  readonly items: readonly Diagnosis[];
+  readonly items: readonly DoctorItem[];
   readonly container?: Container;
   /** Set if the container could not be entered because it does not run. */
   readonly dead?: DeadContainer;
@@ -23,7 +23,7 @@ export interface InspectedMachine {
   readonly clock?: ClockOffset;
   readonly log?: string;
   /** The checks whose probe failed, with the reason. */
-  readonly unanswered?: readonly Diagnosis[];
+  readonly unanswered?: readonly DoctorItem[];
 }
 
 /** Missing facts are undefined. */
@@ -89,7 +89,7 @@ async function inspectHost({ host, name }: Node, apiOnly: boolean): Promise<Insp
     ({ stdout }) => describeAccess(stdout),
   );
   if (root.value === undefined) return { items: [login.item, root.item] };
-  const unanswered: Diagnosis[] = [];
+  const unanswered: DoctorItem[] = [];
   // The other probes may still succeed.
   const unlessFailed = <T>(checks: readonly string[], work: Promise<T>) =>
     work.catch((error: unknown) => {
@@ -120,7 +120,7 @@ async function inspectHost({ host, name }: Node, apiOnly: boolean): Promise<Insp
 
 const accessScript = script('checks/scripts/access.sh');
 
-function describeAccess(output: string): Diagnosis {
+function describeAccess(output: string): DoctorItem {
   const [kind, user] = output.trim().split(' ');
   if (kind === '') return ok('root', 'without a password');
   if (kind === 'owner') return ok('root', `not needed: ${user} owns the broker`);

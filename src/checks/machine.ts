@@ -6,7 +6,7 @@ import { latestInLog } from './boot-failures.js';
 import { checkMachineClock } from './clock.js';
 import { logCommand } from './container.js';
 import { logExcerpt } from './crash-reasons.js';
-import { type Branch, type Diagnosis, failure, ok, skipped, warning } from './diagnosis.js';
+import { type Branch, type DoctorItem, failure, ok, skipped, warning } from './doctor-item.js';
 import { explainFailedBoot } from './failed-boot.js';
 import type { InspectedMachine, Layout } from './machine-inspection.js';
 import { deletedMetadata } from './metadata-files.js';
@@ -37,7 +37,7 @@ const packageLayout: Layout = {
   logDirectory: '/var/log/rabbitmq',
 };
 
-function installed(node: string, { facts, probe, container }: InspectedMachine): Diagnosis {
+function installed(node: string, { facts, probe, container }: InspectedMachine): DoctorItem {
   if (facts?.version !== undefined && facts.halfInstalled !== undefined) {
     return failure(
       'package',
@@ -57,7 +57,7 @@ function installed(node: string, { facts, probe, container }: InspectedMachine):
   );
 }
 
-function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
+function cookie(node: string, { facts }: InspectedMachine): DoctorItem {
   const owner = facts?.cookieOwner;
   const { user: brokerUser, cookieFile: file } = facts?.layout ?? packageLayout;
   const setting = facts?.cookieSetting;
@@ -88,7 +88,7 @@ function cookie(node: string, { facts }: InspectedMachine): Diagnosis {
   return ok('cookie', setting ? `set by ${setting}` : `present, owner ${user}, mode ${mode}`);
 }
 
-function disk({ facts }: InspectedMachine): Diagnosis {
+function disk({ facts }: InspectedMachine): DoctorItem {
   const { diskFree: free, diskPercent: percent } = facts ?? {};
   if (free === undefined || percent === undefined) return skipped('disk', 'df reports nothing for the data directory');
   const problem = `${megabytes(free, Math.floor)} free on the data disk, ${percent} % in use`;
@@ -97,7 +97,7 @@ function disk({ facts }: InspectedMachine): Diagnosis {
   return percent >= 95 ? warning('disk', problem, 'Free up disk space.') : ok('disk', problem);
 }
 
-function service(node: string, { probe, container }: InspectedMachine): Diagnosis {
+function service(node: string, { probe, container }: InspectedMachine): DoctorItem {
   const others = probe?.others?.length ? `; other brokers there: ${probe.others.join(', ')}` : '';
   if (container !== undefined && probe !== undefined && probe.runner !== 'systemd') {
     if (probe.service === 'active') return ok('service', 'running in its container');
@@ -142,7 +142,7 @@ function service(node: string, { probe, container }: InspectedMachine): Diagnosi
   }
 }
 
-function metadataFiles(node: string, { probe }: InspectedMachine): readonly Diagnosis[] {
+function metadataFiles(node: string, { probe }: InspectedMachine): readonly DoctorItem[] {
   if (probe?.runner === 'container' && probe.metadataFiles === undefined)
     return [skipped('metadata files', "not checked: the container does not show the broker's open files")];
   if (probe?.metadataFiles !== 'deleted') return [];
@@ -150,7 +150,7 @@ function metadataFiles(node: string, { probe }: InspectedMachine): readonly Diag
   return [failure('metadata files', `the node ${problem}`, advice)];
 }
 
-function registration(node: string, { probe, facts }: InspectedMachine): readonly Diagnosis[] {
+function registration(node: string, { probe, facts }: InspectedMachine): readonly DoctorItem[] {
   if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
   if (facts === undefined || probe.bootLoop) return [];
   if (facts.lacksEpmd) return [skipped('epmd', 'not checked: the program epmd is not in PATH')];
@@ -169,7 +169,7 @@ function registration(node: string, { probe, facts }: InspectedMachine): readonl
 
 const bootEnds = { started: /Server startup complete/, failed: /BOOT FAILED/ };
 
-function log(node: string, { log: text, probe, facts, container }: InspectedMachine): readonly Diagnosis[] {
+function log(node: string, { log: text, probe, facts, container }: InspectedMachine): readonly DoctorItem[] {
   const { logDirectory } = facts?.layout ?? packageLayout;
   if (text === undefined) return [];
   if (text.trim() === '')

@@ -1,6 +1,6 @@
 import { listNodes } from '../api/nodes.js';
-import { type Branch, type Diagnosis, failure, ok, skipped, warning } from '../checks/diagnosis.js';
 import { withDiskUse } from '../checks/disk-use.js';
+import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor-item.js';
 import type { HealthFinding } from '../checks/finding.js';
 import { checkMemoryLimit } from '../checks/memory-limit.js';
 import { askEach, type NamedNode } from '../checks/node-queries.js';
@@ -14,7 +14,7 @@ export type HttpRoute = 'own' | 'shared' | 'none';
 
 /** Looks for what keeps a running broker from serving: an alarm on any member, or a virtual host that is down. */
 export async function checkBroker(node: Node, route: HttpRoute): Promise<Branch> {
-  const check = async (name: string, passed: string, ask: typeof checkVhosts): Promise<readonly Diagnosis[]> => {
+  const check = async (name: string, passed: string, ask: typeof checkVhosts): Promise<readonly DoctorItem[]> => {
     if (route === 'none') return [skipped(name, 'not checked: this needs the HTTP API')];
     const { found, unchecked } = await askEach([{ name: node.name, node }], ask);
     const items = [
@@ -31,7 +31,7 @@ export async function checkBroker(node: Node, route: HttpRoute): Promise<Branch>
 }
 
 /** Checks that the memory alarm comes before the kernel kills the broker. */
-export async function checkAlarmThreshold(node: Node, answersHttp: boolean): Promise<Diagnosis> {
+export async function checkAlarmThreshold(node: Node, answersHttp: boolean): Promise<DoctorItem> {
   const { name } = node;
   const { found, unchecked } = await askEach([{ name, node }], async (member) => {
     const rows = answersHttp ? await listNodes(node.api, ['name', 'mem_limit', 'os_pid']) : [];

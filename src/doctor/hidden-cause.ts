@@ -1,7 +1,7 @@
 import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { InspectedNode } from '../checks/connectivity.js';
 import { areUsedUp, describeUsedUp } from '../checks/descriptors.js';
-import { type Diagnosis, failure, warning } from '../checks/diagnosis.js';
+import { type DoctorItem, failure, warning } from '../checks/doctor-item.js';
 import { readLogTail } from '../checks/machine-inspection.js';
 import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
@@ -16,7 +16,7 @@ import { asUnknown } from '../errors.js';
 export async function findHiddenCause(
   target: InspectedNode,
   others: readonly InspectedNode[],
-): Promise<Diagnosis | undefined> {
+): Promise<DoctorItem | undefined> {
   const { node, machine } = target;
   const { descriptors, staleName } = machine.facts ?? {};
   if (descriptors !== undefined && areUsedUp(descriptors)) {
@@ -51,7 +51,7 @@ async function refusesItsFile({ node, machine: { probe, facts } }: InspectedNode
   return facts.cookieChangedAt >= (probe.startedAt ?? 0) - 1 && isShutOut(node);
 }
 
-async function describeCookie({ node, machine }: InspectedNode, others: readonly InspectedNode[]): Promise<Diagnosis> {
+async function describeCookie({ node, machine }: InspectedNode, others: readonly InspectedNode[]): Promise<DoctorItem> {
   const log = await readLogTail(node).catch(asUnknown);
   // The tool prints the same for a broker that hangs.
   if (!/Connection attempt from (disallowed )?node 'rabbitmqcli/.test(log ?? ''))

@@ -1,4 +1,4 @@
-import { type Branch, type Diagnosis, failure, type NodeDiagnosis, skipped } from '../checks/diagnosis.js';
+import { type Branch, type DoctorItem, type ExaminedNode, failure, skipped } from '../checks/doctor-item.js';
 import type { Node } from '../cluster/cluster.js';
 import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
@@ -8,7 +8,7 @@ import { CliError, Interrupted } from '../errors.js';
 const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login'];
 
 /** Puts a node's incident before its checks, unless the checks of its machine already name the cause. */
-export function withIncident(examined: NodeDiagnosis, incident: Incident | undefined, isAlone = false): NodeDiagnosis {
+export function withIncident(examined: ExaminedNode, incident: Incident | undefined, isAlone = false): ExaminedNode {
   if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'application-stopped'))
     return examined;
   const own: Branch = {
@@ -16,7 +16,7 @@ export function withIncident(examined: NodeDiagnosis, incident: Incident | undef
     items: [failure(incident.cause, incident.problem, explanation(incident))],
   };
   // A failed join leaves the application stopped. What made it fail comes first.
-  const hindersJoin = ({ name, level }: Diagnosis) =>
+  const hindersJoin = ({ name, level }: DoctorItem) =>
     level === 'failed' && (name === 'cookie' || (isAlone && name.includes('@')));
   const place =
     incident.cause === 'application-stopped'
@@ -34,7 +34,7 @@ const withoutSymptomAdvice = (branches: readonly Branch[]): readonly Branch[] =>
   }));
 
 /** Puts a cause among the machine's checks, before its symptoms, and in place of the checks that it contradicts. */
-export function withHiddenCause(branches: readonly Branch[], cause: Diagnosis | undefined): readonly Branch[] {
+export function withHiddenCause(branches: readonly Branch[], cause: DoctorItem | undefined): readonly Branch[] {
   if (cause === undefined) return branches;
   return (cause.level === 'failed' ? withoutSymptomAdvice(branches) : branches).map(({ title, items }, index) => {
     const kept = items.filter(({ name, level }) => name !== cause.name || level !== 'ok');
@@ -44,9 +44,9 @@ export function withHiddenCause(branches: readonly Branch[], cause: Diagnosis | 
 }
 
 /** The usual remedy for different cookies would let the nodes that were given up back in. */
-export function withoutCookieCopy({ node, branches }: NodeDiagnosis, givenUp: readonly string[]): NodeDiagnosis {
+export function withoutCookieCopy({ node, branches }: ExaminedNode, givenUp: readonly string[]): ExaminedNode {
   const advice = `The cookie of ${givenUp.join(' and ')} must differ from that of the members: repair-node --gone has shut out their old data.`;
-  const revise = (item: Diagnosis) =>
+  const revise = (item: DoctorItem) =>
     givenUp.length > 0 && item.name === 'cookie' && item.level === 'failed'
       ? { ...item, advice: `${advice}\nAmong the members: ${item.advice ?? ''}` }
       : item;
@@ -54,7 +54,7 @@ export function withoutCookieCopy({ node, branches }: NodeDiagnosis, givenUp: re
 }
 
 /** Adds a branch if a running node has dead replicas, or cannot say. */
-export async function withReplicas(examined: NodeDiagnosis, node: Node): Promise<NodeDiagnosis> {
+export async function withReplicas(examined: ExaminedNode, node: Node): Promise<ExaminedNode> {
   const item = await diagnoseReplicas(node).then(
     (incident) => incident && failure(incident.cause, incident.problem, incident.advice),
     (error: unknown) => {

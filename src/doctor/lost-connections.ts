@@ -1,10 +1,10 @@
 import { commandToType } from '../advice.js';
 import type { Disconnect, DisconnectKind } from '../checks/applications/disconnects.js';
-import { type Diagnosis, warning } from '../checks/diagnosis.js';
+import { type DoctorItem, warning } from '../checks/doctor-item.js';
 import { joinNames } from '../checks/finding.js';
 
 /** Warns of each cause for which clients have lost a connection or a channel at least three times of late. */
-export function judgeDisconnects(node: string, disconnects: readonly Disconnect[], now: number): readonly Diagnosis[] {
+export function judgeDisconnects(node: string, disconnects: readonly Disconnect[], now: number): readonly DoctorItem[] {
   return Object.entries(textsFor(node)).flatMap(([kind, [problem, advice]]) => {
     // A client cannot miss its heartbeats more often than every few minutes.
     const since = now - (kind === 'heartbeat' ? 3_600_000 : 300_000);

@@ -3,7 +3,7 @@ import { listVhosts } from '../api/vhosts.js';
 import { listLogFiles, readClientLog } from '../checks/applications/read-refusals.js';
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
 import { refusalAdvice } from '../checks/applications/refusal-advice.js';
-import { type Diagnosis, failure, ok, skipped, warning } from '../checks/diagnosis.js';
+import { type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor-item.js';
 import { askEach } from '../checks/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
@@ -12,7 +12,7 @@ import { missingAccessAdvice } from './missing-access.js';
 import { judgeTimeouts } from './slow-consumers.js';
 
 /** Searches a node's log for clients that it refuses or throws out. Over HTTP, the node says where its log is. */
-export async function checkRefusedClients(node: Node, answersHttp: boolean): Promise<readonly Diagnosis[]> {
+export async function checkRefusedClients(node: Node, answersHttp: boolean): Promise<readonly DoctorItem[]> {
   const api = answersHttp ? node.api : undefined;
   const files = api && (await listLogFiles(api).catch(asUnknown));
   const now = Date.now();
@@ -35,7 +35,7 @@ export function judgeRefusals(
   refusals: readonly Refusal[],
   now: number,
   vhosts?: readonly string[],
-): Diagnosis {
+): DoctorItem {
   const since = now - 300_000;
   const lasting = refusals.filter((refusal) => continuesAfter(refusal, since));
   // A client may give up after a few quick attempts.

@@ -1,15 +1,15 @@
 import { commandToType, lines } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
+import { describeLogs } from '../checks/disk-use.js';
 import {
   type Branch,
-  type Diagnosis,
+  type DoctorItem,
+  type ExaminedNode,
   failure,
   firstFailure,
-  type NodeDiagnosis,
   skipped,
-} from '../checks/diagnosis.js';
-import { describeLogs } from '../checks/disk-use.js';
+} from '../checks/doctor-item.js';
 import { checkMachine } from '../checks/machine.js';
 import { inspectMachine } from '../checks/machine-inspection.js';
 import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/snapshot.js';
@@ -55,9 +55,9 @@ export function runDoctor({ cluster, settings, args, outputFormat, colour }: Doc
   };
 }
 
-export const doctorJson = (nodes: readonly NodeDiagnosis[]): object => ({ version: 1, nodes: nodes.map(nodeJson) });
+export const doctorJson = (nodes: readonly ExaminedNode[]): object => ({ version: 1, nodes: nodes.map(nodeJson) });
 
-const nodeJson = (examined: NodeDiagnosis): object => {
+const nodeJson = (examined: ExaminedNode): object => {
   const first = firstFailure(examined);
   const { node, branches } = examined;
   return {
@@ -67,7 +67,7 @@ const nodeJson = (examined: NodeDiagnosis): object => {
   };
 };
 
-const diagnosisJson = ({ name, level, problem, advice }: Diagnosis): object => ({
+const diagnosisJson = ({ name, level, problem, advice }: DoctorItem): object => ({
   name,
   state: level,
   says: problem,
@@ -82,7 +82,7 @@ export async function examine(
   cluster: Cluster,
   settings: Settings,
   names: readonly string[],
-): Promise<readonly NodeDiagnosis[]> {
+): Promise<readonly ExaminedNode[]> {
   const entry = addressOfCluster(cluster);
   const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
   const inspected = new Map<Node, InspectedNode>();
@@ -130,7 +130,7 @@ async function checkName(
   cluster: Cluster,
   { name }: Node,
   inspected: ReadonlyMap<Node, InspectedNode>,
-): Promise<NodeDiagnosis | undefined> {
+): Promise<ExaminedNode | undefined> {
   const all = [...inspected.values()];
   const service = all.find(({ node }) => node.name === name)?.machine.probe?.service ?? 'unknown';
   if (service !== 'unknown') return undefined;
@@ -160,7 +160,7 @@ async function examineOne(
   inspected: ReadonlyMap<Node, InspectedNode>,
   checkHttp: (node: Node) => Promise<Branch>,
   entry: ManagementApi | undefined,
-): Promise<NodeDiagnosis> {
+): Promise<ExaminedNode> {
   const target = inspected.get(node);
   const others = [...inspected.values()].filter((other) => other.node !== node);
   const [between, here, cause, machine] = await Promise.all([
@@ -221,12 +221,12 @@ export async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
 }
 
 /** Formats each node's tree of checks and its first failure as text. */
-export function treeText(nodes: readonly NodeDiagnosis[], colour: boolean): string {
+export function treeText(nodes: readonly ExaminedNode[], colour: boolean): string {
   const paint = painter(colour);
   return nodes.map((node) => folded(treeOf(node, paint))).join('\n\n');
 }
 
-function treeOf(examined: NodeDiagnosis, paint: Paint): string {
+function treeOf(examined: ExaminedNode, paint: Paint): string {
   const lines = examined.branches.flatMap(({ title, items }) => [
     `  ${visible(title)}`,
     ...items.flatMap((item) => itemLines(item, paint)),
@@ -247,7 +247,7 @@ function treeOf(examined: NodeDiagnosis, paint: Paint): string {
   return [visible(examined.node), ...lines, ...verdict].join('\n');
 }
 
-function itemLines({ name, label = name, level, problem, advice }: Diagnosis, paint: Paint): readonly string[] {
+function itemLines({ name, label = name, level, problem, advice }: DoctorItem, paint: Paint): readonly string[] {
   const [first = '', ...more] = problem.split('\n');
   const adviceLines = level === 'failed' || level === 'warning' ? (advice?.split('\n') ?? []) : [];
   return [

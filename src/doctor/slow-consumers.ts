@@ -4,7 +4,7 @@ import { listQueues, type Queue } from '../api/queues.js';
 import type { ConsumerTimeout } from '../checks/applications/consumer-timeouts.js';
 import { lastTime } from '../checks/applications/refusal.js';
 import { putSetting } from '../checks/applications/refusal-advice.js';
-import { type Diagnosis, warning } from '../checks/diagnosis.js';
+import { type DoctorItem, warning } from '../checks/doctor-item.js';
 import { formatNumber, queueName } from '../checks/finding.js';
 import { asUnknown } from '../errors.js';
 import { andMore } from '../first-few.js';
@@ -15,7 +15,7 @@ export async function judgeTimeouts(
   timeouts: readonly ConsumerTimeout[],
   api: ManagementApi | undefined,
   now: number,
-): Promise<readonly Diagnosis[]> {
+): Promise<readonly DoctorItem[]> {
   // A consumer cannot time out more often than its limit.
   const recent = timeouts
     .filter((timeout) => lastTime(timeout) > now - Math.max(3_600_000, 2 * (timeout.limit ?? 0)))

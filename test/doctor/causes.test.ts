@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { failure, firstFailure } from '../../src/checks/diagnosis.js';
+import { failure, firstFailure } from '../../src/checks/doctor-item.js';
 import { applicationStopped } from '../../src/diagnosis/down-texts.js';
 import { withIncident } from '../../src/doctor/incident-branch.js';
 import { judgeTimeouts } from '../../src/doctor/slow-consumers.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { failure, ok } from '../../src/checks/diagnosis.js';
+import { failure, ok } from '../../src/checks/doctor-item.js';
 import { treeText } from '../../src/doctor/run-doctor.js';
 
 test('shows passed and failed checks and the first thing to fix', () => {

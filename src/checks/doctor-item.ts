@@ -2,7 +2,7 @@ import { CliError, Interrupted } from '../errors.js';
 import type { Finding } from './finding.js';
 
 /** The result of one check of a machine or connection, also if it passed. */
-export interface Diagnosis extends Finding<'ok' | 'warning' | 'failed' | 'skipped'> {
+export interface DoctorItem extends Finding<'ok' | 'warning' | 'failed' | 'skipped'> {
   readonly name: string;
   /** Replaces the name in text. */
   readonly label?: string;
@@ -11,17 +11,17 @@ export interface Diagnosis extends Finding<'ok' | 'warning' | 'failed' | 'skippe
 /** A group of related checks, in dependency order. */
 export interface Branch {
   readonly title: string;
-  readonly items: readonly Diagnosis[];
+  readonly items: readonly DoctorItem[];
 }
 
-export interface NodeDiagnosis {
+export interface ExaminedNode {
   readonly node: string;
   readonly branches: readonly Branch[];
 }
 
 const itemAt =
-  (level: Diagnosis['level']) =>
-  (name: string, problem: string, advice?: string): Diagnosis => ({ name, level, problem, ...(advice && { advice }) });
+  (level: DoctorItem['level']) =>
+  (name: string, problem: string, advice?: string): DoctorItem => ({ name, level, problem, ...(advice && { advice }) });
 
 export const ok = itemAt('ok');
 export const warning = itemAt('warning');
@@ -29,7 +29,7 @@ export const failure = itemAt('failed');
 export const skipped = itemAt('skipped');
 
 export interface Attempt<T> {
-  readonly item: Diagnosis;
+  readonly item: DoctorItem;
   readonly value?: T;
   readonly error?: CliError;
 }
@@ -38,7 +38,7 @@ export interface Attempt<T> {
 export async function attempt<T>(
   name: string,
   work: () => Promise<T>,
-  describe: (value: T) => Diagnosis,
+  describe: (value: T) => DoctorItem,
 ): Promise<Attempt<T>> {
   try {
     const value = await work();
@@ -50,5 +50,5 @@ export async function attempt<T>(
 }
 
 /** Returns the first failed check; later failures may be its consequences. */
-export const firstFailure = ({ branches }: NodeDiagnosis): Diagnosis | undefined =>
+export const firstFailure = ({ branches }: ExaminedNode): DoctorItem | undefined =>
   branches.flatMap(({ items }) => items).find(({ level }) => level === 'failed');
