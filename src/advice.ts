@@ -1,7 +1,7 @@
-import { isWindows } from './platform.js';
 import type { Container } from './ssh/container.js';
 import { quoteWords } from './ssh/quote.js';
-import { quoteForPowerShell, windowsLine, windowsOption } from './windows-words.js';
+import { isWindows } from './system/platform.js';
+import { quoteForPowerShell, windowsLine, windowsOption } from './system/windows-words.js';
 
 /**
  * The options that selected the target of this invocation. Every suggested command repeats them, so that it reaches the

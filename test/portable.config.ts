@@ -20,7 +20,7 @@ const posixFiles = [
 ];
 
 /** These cover Windows on purpose. */
-const aboutWindows = ['platform.test.ts', 'windows-words.test.ts'];
+const aboutWindows = ['system/platform.test.ts', 'system/windows-words.test.ts'];
 
 function needsPosix(file: string, seen = new Set<string>()): boolean {
   if (!file.startsWith('test/') || seen.has(file) || !existsSync(file)) return false;

@@ -1,6 +1,6 @@
 import { commandInSh } from '../advice.js';
 import { DataError } from '../errors.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 import { type Message, maxHeaderBytes } from './message.js';
 import { isTable, publishOptions } from './publish-options.js';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { FileError } from '../errors.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 import { PropertyTap } from './property-tap.js';
 
 /**

@@ -1,7 +1,7 @@
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from './amqp10.js';
 import { maxBodyBytes } from './message-line.js';

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import tls from 'node:tls';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 
 /** The bundles of Debian and Alpine, Red Hat, Fedora, SUSE, and of macOS and the BSDs. */
 const systemBundles = [

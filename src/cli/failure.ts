@@ -1,11 +1,11 @@
 import { targetHint } from '../config/node-settings.js';
 import type { Settings } from '../config/settings.js';
 import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, UsageError } from '../errors.js';
-import { unhandledFileError } from '../file-error.js';
 import { wantsColour } from '../format/colours.js';
 import { folded } from '../format/prose.js';
-import { isWindows } from '../platform.js';
-import { changedJsonHint } from '../windows-words.js';
+import { unhandledFileError } from '../system/file-error.js';
+import { isWindows } from '../system/platform.js';
+import { changedJsonHint } from '../system/windows-words.js';
 import type { Needs } from './command.js';
 import { requestedFormatter } from './flags/global.js';
 import type { ParsedInput } from './parse.js';

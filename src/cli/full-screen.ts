@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 import type { OutStream } from '../format/outlet.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 import type { CliProcess, Screen } from './process.js';
 
 /** A full-screen session. Closing it restores the terminal's previous contents. */

@@ -1,9 +1,9 @@
 import { isatty } from 'node:tty';
 import type { Config } from '@oclif/core';
-import { fileError } from '../file-error.js';
 import { foldFor } from '../format/prose.js';
-import { skipCurrentDirectory } from '../platform.js';
-import { unescapedWords } from '../windows-words.js';
+import { fileError } from '../system/file-error.js';
+import { skipCurrentDirectory } from '../system/platform.js';
+import { unescapedWords } from '../system/windows-words.js';
 import { isTopic, splitCommandLine } from './bridge.js';
 import { type CommandTable, commandsOfTool, createCommandTable, findCommand, toolNamed } from './command-table.js';
 import { reportFailure } from './failure.js';

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import type { OutStream } from '../format/outlet.js';
 import { printedWidth } from '../format/prose.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 import { type CliProcess, overrideProcess } from './process.js';
 
 /**

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { LocalMachine } from '../config/addresses.js';
 import type { OutStream } from '../format/outlet.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 
 /** The process as the command pipeline sees it. Tests pass a fake. */
 export interface CliProcess {

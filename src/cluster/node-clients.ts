@@ -6,9 +6,9 @@ import type { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext } from '../config/settings.js';
 import { ConfigError, Interrupted } from '../errors.js';
 import { containerOf } from '../machines/containers/engines.js';
-import { isWindows } from '../platform.js';
 import { containerText } from '../ssh/container.js';
 import type { Host, SshSettings } from '../ssh/host.js';
+import { isWindows } from '../system/platform.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
 

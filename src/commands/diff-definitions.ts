@@ -20,8 +20,8 @@ import {
   requireDefinitions,
 } from '../definitions/read-definitions.js';
 import { UsageError } from '../errors.js';
-import { readingFile } from '../file-error.js';
 import type { Result } from '../format/result.js';
+import { readingFile } from '../system/file-error.js';
 
 const kinds: Readonly<Record<ObjectKind, true>> = {
   users: true,

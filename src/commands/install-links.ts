@@ -6,7 +6,7 @@ import { programPath, tools } from '../cli/program.js';
 import { batchLink, isBatchLink } from '../cli/support/batch-link.js';
 import { ConfigError, DataError, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 
 export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
   static override readonly section = 'help';

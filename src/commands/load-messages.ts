@@ -6,10 +6,10 @@ import { amqpUrl } from '../cli/flags/queues.js';
 import { httpTo } from '../cli/support/access.js';
 import { timeoutInMs } from '../cluster/node-clients.js';
 import { UsageError } from '../errors.js';
-import { readingFile } from '../file-error.js';
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
-import { isWindows } from '../platform.js';
+import { readingFile } from '../system/file-error.js';
+import { isWindows } from '../system/platform.js';
 
 export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   static override readonly section = 'queues_and_messages';

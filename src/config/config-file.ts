@@ -1,9 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve, win32 } from 'node:path';
-import { homeDirectory } from '../account.js';
 import { commandHere } from '../advice.js';
 import { ConfigError } from '../errors.js';
-import { isOutsideProfile, isWindows, isWindowsNull, nullDevice, windowsFolder } from '../platform.js';
+import { homeDirectory } from '../system/account.js';
+import { isOutsideProfile, isWindows, isWindowsNull, nullDevice, windowsFolder } from '../system/platform.js';
 import { decodeConfig } from '../text-lines.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import { emptyLayer, type Layer } from './layer.js';

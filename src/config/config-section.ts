@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
 import { nearest } from '../nearest.js';
-import { isWindowsNull, nullDevice } from '../platform.js';
 import { parseDuration } from '../quantities.js';
+import { isWindowsNull, nullDevice } from '../system/platform.js';
 import type { OAuthClient, PasswordSource, SecretSource, TokenSource, UsernameSource } from './layer.js';
 import { isTable, type Table } from './toml.js';
 import { expandHome } from './user-files.js';

@@ -2,9 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { chmod, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { homeDirectory } from '../account.js';
-import { makePrivateDirectory } from '../make-folder.js';
-import { isWindows, windowsFolder } from '../platform.js';
+import { homeDirectory } from '../system/account.js';
+import { makePrivateDirectory } from '../system/make-folder.js';
+import { isWindows, windowsFolder } from '../system/platform.js';
 import type { Environment } from './flags-and-env.js';
 
 /**

@@ -1,5 +1,5 @@
 import { ConfigError, UsageError } from '../errors.js';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 import { decodeFirstLine, secretVariableText } from '../text-lines.js';
 import type { Environment } from './flags-and-env.js';
 import type { PasswordSource, SecretSource, Setting, TokenSource, UsernameSource } from './layer.js';
@@ -172,7 +172,7 @@ async function secretIn(bytes: Uint8Array, name: string, origin: string): Promis
 async function commandOutput(argv: readonly string[], kind: string, origin: string): Promise<Buffer> {
   const [command = '', ...args] = argv;
   const launch = isWindows
-    ? (await import('../windows-program.js')).windowsLaunch(argv)
+    ? (await import('../system/windows-program.js')).windowsLaunch(argv)
     : { command, args, options: {} };
   const { execFile } = await import('node:child_process');
   const { localStream } = await import('../ssh/terminal.js');

@@ -1,7 +1,7 @@
 import { createReadStream, readFileSync, statSync } from 'node:fs';
-import { homeDirectory } from '../account.js';
 import { ConfigError, DataError } from '../errors.js';
-import { isWindows } from '../platform.js';
+import { homeDirectory } from '../system/account.js';
+import { isWindows } from '../system/platform.js';
 import type { TextSource } from '../text-input.js';
 import { maxTextBytes, readBytes } from '../text-lines.js';
 

@@ -1,4 +1,4 @@
-import { fileError } from '../file-error.js';
+import { fileError } from '../system/file-error.js';
 import { visibleOutput } from './visible.js';
 
 /** An output destination: a stream, a stream with a line prefix, or memory. */

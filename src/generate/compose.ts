@@ -5,10 +5,10 @@ import { commandForConfig, commandHere } from '../advice.js';
 import type { DefinedObjects } from '../definitions/defined-objects.js';
 import { hashPassword } from '../definitions/password-hash.js';
 import { DataError, FileError, UsageError } from '../errors.js';
-import { writingFile } from '../file-error.js';
 import { type Result, value } from '../format/result.js';
 import { versionInTag, versionVariable } from '../machines/packages/image-tag.js';
-import { makePrivateDirectory } from '../make-folder.js';
+import { writingFile } from '../system/file-error.js';
+import { makePrivateDirectory } from '../system/make-folder.js';
 import { fileResult, formatEndpoint } from './file-text.js';
 import {
   bootDefinitions,

@@ -3,8 +3,8 @@ import { appendFile, chmod, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { commandHere } from '../advice.js';
 import { type CliError, ConfigError, NotPermitted, WrongHostKey } from '../errors.js';
-import { makePrivateDirectory } from '../make-folder.js';
-import { isWindows } from '../platform.js';
+import { makePrivateDirectory } from '../system/make-folder.js';
+import { isWindows } from '../system/platform.js';
 import {
   entriesFor,
   type HostKeyTrust,

@@ -3,8 +3,8 @@ import { connect as connectTcp } from 'node:net';
 import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { ConfigError, MissingNodeTool, Unavailable } from '../errors.js';
-import { isWindows, programFile } from '../platform.js';
-import type { Launch } from '../windows-program.js';
+import { isWindows, programFile } from '../system/platform.js';
+import type { Launch } from '../system/windows-program.js';
 import { follow, type StartedProcess } from './follow.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { killArgv } from './kill.js';
@@ -41,7 +41,7 @@ class LocalHost implements Host {
       options.onStart?.();
       const [command = '', ...args] = argv;
       const launch = isWindows
-        ? (await import('../windows-program.js')).windowsLaunch(argv)
+        ? (await import('../system/windows-program.js')).windowsLaunch(argv)
         : { command, args, options: {} };
       return await follow(startLocal(launch, options), options, limits);
     } catch (error) {

@@ -3,7 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import { CliError, ConfigError, Unavailable } from '../errors.js';
 import { onAbort } from '../on-abort.js';
-import { isWindows, programFile } from '../platform.js';
+import { isWindows, programFile } from '../system/platform.js';
 import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import type { SshSettings } from './host.js';
 import { expandPath, expandTokens, type ResolvedHost, resolveHost } from './ssh-config.js';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
-import { isWindows, programFile } from '../platform.js';
+import { isWindows, programFile } from '../system/platform.js';
 import { decodeAsciiFormat } from '../text-lines.js';
 import { listAgentKeys } from './agent-keys.js';
 import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.js';

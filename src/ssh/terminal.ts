@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import { isWindows } from '../platform.js';
+import { isWindows } from '../system/platform.js';
 
 /** The local terminal's properties, as sent to the remote side. */
 export interface TerminalSize {

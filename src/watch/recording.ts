@@ -3,9 +3,9 @@ import { type FileHandle, open, truncate } from 'node:fs/promises';
 import { levels } from '../checks/finding.js';
 import type { Clock } from '../clock.js';
 import { DataError } from '../errors.js';
-import { fileError } from '../file-error.js';
 import { isJson } from '../hide-secrets.js';
-import { isWindows } from '../platform.js';
+import { fileError } from '../system/file-error.js';
+import { isWindows } from '../system/platform.js';
 import { decodeLogLines, maxTextBytes } from '../text-lines.js';
 import { recordLine, type WatchRecord } from './record.js';
 

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { expect, test } from 'vitest';
-import { accountName } from '../../src/account.js';
 import { stateDirectory } from '../../src/runs/records/journal.js';
+import { accountName } from '../../src/system/account.js';
 import { withLab } from '../lab/with-lab.js';
 import { restoreRun, storedPath } from '../operations/stored-run.js';
 import { moveScene, range, vhost } from './move-scene.js';

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { fileError } from '../../src/file-error.js';
 import { Journal } from '../../src/runs/records/journal.js';
+import { fileError } from '../../src/system/file-error.js';
 import { openScene, type Scene } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));

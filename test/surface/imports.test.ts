@@ -22,9 +22,9 @@ const belowRuns = [
   ...belowChecks,
   ...text,
   'clock.ts',
-  'file-error.ts',
+  'system/file-error.ts',
   'items.ts',
-  'make-folder.ts',
+  'system/make-folder.ts',
   'nearest.ts',
 ];
 
@@ -46,7 +46,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'output/',
     'format/',
     'errors.ts',
-    'file-error.ts',
+    'system/file-error.ts',
     'items.ts',
     'nearest.ts',
   ],
@@ -60,24 +60,24 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'ssh/host.ts',
     'ssh/redact.ts',
     'errors.ts',
-    'file-error.ts',
+    'system/file-error.ts',
     'items.ts',
     'nearest.ts',
   ],
-  config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'make-folder.ts', 'nearest.ts'],
-  definitions: ['queues/', 'cluster/', 'machines/', 'ssh/', 'file-error.ts', 'nearest.ts', ...belowCluster],
+  config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'system/make-folder.ts', 'nearest.ts'],
+  definitions: ['queues/', 'cluster/', 'machines/', 'ssh/', 'system/file-error.ts', 'nearest.ts', ...belowCluster],
   queues: ['cluster/', 'nearest.ts', ...belowCluster],
   status: ['cluster/', ...belowCluster],
   'versions/khepri.ts': ['api/feature-flags.ts'],
   'versions/refusals': ['api/', 'nearest.ts'],
   cluster: ['config/', 'machines/', 'ssh/', 'clock.ts', ...belowCluster],
-  amqp: [...model, 'api/', 'errors.ts', 'file-error.ts', 'clock.ts', 'format/prose.ts'],
-  checks: [...belowChecks, 'items.ts', 'file-error.ts'],
+  amqp: [...model, 'api/', 'errors.ts', 'system/file-error.ts', 'clock.ts', 'format/prose.ts'],
+  checks: [...belowChecks, 'items.ts', 'system/file-error.ts'],
   diagnosis: ['checks/', ...belowChecks],
-  support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'file-error.ts'],
+  support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'system/file-error.ts'],
   health: ['checks/', 'diagnosis/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
   doctor: ['checks/', 'diagnosis/', ...belowChecks, ...text],
-  watch: ['checks/', ...model, 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'file-error.ts'],
+  watch: ['checks/', ...model, 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'system/file-error.ts'],
   generate: [
     ...model,
     'config/',
@@ -85,8 +85,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'errors.ts',
     'format/result.ts',
     'format/visible.ts',
-    'file-error.ts',
-    'make-folder.ts',
+    'system/file-error.ts',
+    'system/make-folder.ts',
     'machines/packages/image-tag.ts',
     'ssh/quote.ts',
   ],
@@ -99,34 +99,37 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/result.ts',
     'format/visible.ts',
     'errors.ts',
-    'file-error.ts',
+    'system/file-error.ts',
     'items.ts',
-    'make-folder.ts',
+    'system/make-folder.ts',
     'nearest.ts',
   ],
-  format: ['errors.ts', 'file-error.ts', 'items.ts', 'nearest.ts'],
-  'file-error.ts': ['errors.ts'],
+  format: ['errors.ts', 'system/file-error.ts', 'items.ts', 'nearest.ts'],
+  'system/file-error.ts': ['errors.ts'],
   'text-input.ts': ['errors.ts'],
   'text-lines.ts': ['errors.ts'],
-  'windows-program.ts': ['errors.ts'],
+  'system/windows-program.ts': ['errors.ts'],
   'advice.ts': ['ssh/quote.ts', 'ssh/container.ts'],
 };
 
 /** The files that every folder may import. advice.ts uses the quoting code of SSH. */
 const forAll = [
-  'account.ts',
+  'system/account.ts',
   'advice.ts',
   'first-few.ts',
   'hide-secrets.ts',
   'on-abort.ts',
-  'platform.ts',
+  'system/platform.ts',
   'quantities.ts',
   'side-by-side.ts',
   'text-input.ts',
   'text-lines.ts',
-  'windows-program.ts',
-  'windows-words.ts',
+  'system/windows-program.ts',
+  'system/windows-words.ts',
 ];
+
+/** The files of these folders need permission even to import each other. */
+const basics = ['system'];
 
 /** These count as `src/cli`: they describe command classes, and the command line loads them on demand. */
 const partsOfCli = ['src/cli/help', 'src/cli/completion'];
@@ -146,7 +149,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   yaml: ['src/generate/new-cluster.ts', 'src/output/writers.ts'],
   'smol-toml': ['src/config/toml.ts'],
   'modern-tar': ['src/support/tar.ts'],
-  'cross-spawn': ['src/windows-program.ts'],
+  'cross-spawn': ['src/system/windows-program.ts'],
 };
 
 it('only onAbort adds abort listeners, because it supports hundreds per signal', () => {
@@ -160,7 +163,8 @@ it('folders import only the folders that they are allowed to', () => {
     const listed = Object.entries(allowed).flatMap(([place, list]) =>
       `${file}/`.startsWith(`src/${place}/`) ? list : [],
     );
-    const permitted = [`${folder}/`, ...forAll, ...listed].map((place) => `src/${place}`);
+    const own = basics.includes(folder) ? [] : [`${folder}/`];
+    const permitted = [...own, ...forAll, ...listed].map((place) => `src/${place}`);
     return imports
       .map(({ target }) => target)
       .filter((target) => target.startsWith('src/') && !permitted.some((place) => target.startsWith(place)))

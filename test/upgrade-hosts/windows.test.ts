@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { windowsLine } from '../../src/windows-words.js';
+import { windowsLine } from '../../src/system/windows-words.js';
 import { json, serve, serveRaw } from '../api/servers.js';
 import { ensureAlone, members, runningMembers, toolSays } from '../hosts/states.js';
 import { run as runOnLinux } from '../lab/child-process.js';

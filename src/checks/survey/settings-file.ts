@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
 import { DataError } from '../../errors.js';
-import { fileError } from '../../file-error.js';
+import { fileError } from '../../system/file-error.js';
 import { decodeText } from '../../text-input.js';
 
 /** The local file of `--put`. */

@@ -14,8 +14,8 @@ import {
   textSource,
 } from '../../definitions/read-definitions.js';
 import { CheckFailed, CliError, DataError, FileError } from '../../errors.js';
-import { fileError } from '../../file-error.js';
 import type { PassThroughResult } from '../../format/result.js';
+import { fileError } from '../../system/file-error.js';
 import { decodeChunks } from '../../text-input.js';
 
 export interface OpenedDefinitions {

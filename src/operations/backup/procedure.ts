@@ -7,8 +7,6 @@ import { customDataBase } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, DataError, FileError, Interrupted } from '../../errors.js';
-import { writingFile } from '../../file-error.js';
-import { makePrivateDirectory } from '../../make-folder.js';
 import {
   assertEmptyDirectory,
   type BackedUpNode,
@@ -35,6 +33,8 @@ import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/pro
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { clearJobs, runFinalSteps } from '../../runs/steps/after-nodes.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { writingFile } from '../../system/file-error.js';
+import { makePrivateDirectory } from '../../system/make-folder.js';
 import { restartChecks } from '../rolling-restart/checks.js';
 import { leftOutText } from './left-out.js';
 import { copyData, download, dropLocalCopy, hasLocalCopy } from './local-copy.js';

@@ -5,12 +5,12 @@ import { asRecord } from '../../api/shapes.js';
 import type { Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Member } from '../../cluster/runs/member.js';
-import { readingFile } from '../../file-error.js';
 import { counted } from '../../format/prose.js';
 import { type BackedUpNode, findDamagedFiles, type Manifest } from '../../runs/backup-files/backup-directory.js';
 import type { DataPlaces, MovedPart } from '../../runs/backup-files/data-places.js';
 import { findCustomBase } from '../../runs/backup-files/node-data.js';
 import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
+import { readingFile } from '../../system/file-error.js';
 
 /** The check of what a backup of an earlier release lacks. */
 export const partsCheck = 'parts';

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import type { Member } from '../../cluster/runs/member.js';
 import { importWithoutGrants } from '../../definitions/import.js';
 import { CheckFailed } from '../../errors.js';
-import { readingFile, writingFile } from '../../file-error.js';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
+import { readingFile, writingFile } from '../../system/file-error.js';
 import type { RestorePart, RestorePlan } from './options.js';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
 

@@ -7,9 +7,9 @@ import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { JsonScanner } from '../../definitions/json-scanner.js';
 import { DataError, FileError } from '../../errors.js';
-import { fileError, readingFile, writingFile } from '../../file-error.js';
-import { makePrivateDirectory } from '../../make-folder.js';
-import { isWindows } from '../../platform.js';
+import { fileError, readingFile, writingFile } from '../../system/file-error.js';
+import { makePrivateDirectory } from '../../system/make-folder.js';
+import { isWindows } from '../../system/platform.js';
 import { decodeText } from '../../text-input.js';
 import type { DataPlaces } from './data-places.js';
 

@@ -6,13 +6,13 @@ import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
-import { writingFile } from '../../file-error.js';
 import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { makePrivateDirectory } from '../../make-folder.js';
 import { script } from '../../ssh/script.js';
 import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
 import { asOwnerArgv, runAsOwner } from '../../ssh/sudo.js';
 import { figuresByTool } from '../../status/node-figures.js';
+import { writingFile } from '../../system/file-error.js';
+import { makePrivateDirectory } from '../../system/make-folder.js';
 import {
   type BackedUpNode,
   type ConfigurationFile,

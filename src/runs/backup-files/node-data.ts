@@ -2,10 +2,10 @@ import { open, stat } from 'node:fs/promises';
 import type { Clock } from '../../clock.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
-import { readingFile } from '../../file-error.js';
 import { runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { megabytes } from '../../quantities.js';
 import { runAsOwner } from '../../ssh/sudo.js';
+import { readingFile } from '../../system/file-error.js';
 import {
   appendScript,
   dataHome,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { asRecord } from '../../api/shapes.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { CheckFailed, CliError, DataError } from '../../errors.js';
-import { readingFile } from '../../file-error.js';
+import { readingFile } from '../../system/file-error.js';
 import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './backup-directory.js';
 import { type ReadOptions, readArchive } from './read-archive.js';
 

@@ -12,7 +12,7 @@ import { UsageError } from '../../errors.js';
 import type { CommandTemplates } from '../../machines/packages/command.js';
 import { anyPackageSystem } from '../../machines/packages/package-systems.js';
 import { nearest } from '../../nearest.js';
-import { isWindows } from '../../platform.js';
+import { isWindows } from '../../system/platform.js';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

@@ -12,7 +12,6 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { homeDirectory } from '../../account.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { type LockRecord, planFields } from '../../cluster/runs/lock-record.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
@@ -20,8 +19,9 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
 import { checkStored, NewerRecord, storedVersion } from '../../cluster/runs/stored-version.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
-import { fileError } from '../../file-error.js';
-import { makePrivateDirectory } from '../../make-folder.js';
+import { homeDirectory } from '../../system/account.js';
+import { fileError } from '../../system/file-error.js';
+import { makePrivateDirectory } from '../../system/make-folder.js';
 import type { RunEvent } from './event.js';
 import type { NodePlan, Plan } from './plan.js';
 

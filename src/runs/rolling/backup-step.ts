@@ -1,10 +1,10 @@
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CheckFailed, DataError } from '../../errors.js';
-import { writingFile } from '../../file-error.js';
 import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { makePrivateDirectory } from '../../make-folder.js';
 import { script } from '../../ssh/script.js';
+import { writingFile } from '../../system/file-error.js';
+import { makePrivateDirectory } from '../../system/make-folder.js';
 import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
 import { byteProgress, runCopy } from '../backup-files/run-copy.js';
 import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';

@@ -5,8 +5,8 @@ import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { Hook } from '../../cluster/runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
-import { isWindows } from '../../platform.js';
 import { localHost } from '../../ssh/local.js';
+import { isWindows } from '../../system/platform.js';
 import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
 import {

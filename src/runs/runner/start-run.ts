@@ -3,7 +3,7 @@ import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { isWindows } from '../../platform.js';
+import { isWindows } from '../../system/platform.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';

@@ -2,7 +2,7 @@
 import { delimiter, posix, resolve, win32 } from 'node:path';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { isExecutable, isOutsideProfile, isWindows, isWindowsPath } from '../../platform.js';
+import { isExecutable, isOutsideProfile, isWindows, isWindowsPath } from '../../system/platform.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import type { Plan } from '../records/plan.js';
 
@@ -40,7 +40,7 @@ export async function programVerdicts(
       : []),
   ].flatMap((argv) => argv?.[0] ?? []);
   const canStart = windows
-    ? (await import('../../windows-program.js')).canStartOnWindows
+    ? (await import('../../system/windows-program.js')).canStartOnWindows
     : (program: string) => !isWindowsPath(program) && (!fromWindows || canStartOnPosix(program));
   return [...new Set(programs)]
     .filter((program) => !/\{\w+\}/.test(program) && !canStart(program))

@@ -3,8 +3,8 @@ import { basename, dirname, join } from 'node:path';
 import type { Usage } from '../../checks/applications/usage.js';
 import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
 import { DataError } from '../../errors.js';
-import { fileError } from '../../file-error.js';
-import { makePrivateDirectory } from '../../make-folder.js';
+import { fileError } from '../../system/file-error.js';
+import { makePrivateDirectory } from '../../system/make-folder.js';
 import type { Engine } from '../engine/engine.js';
 import { writeAtomically } from '../records/journal.js';
 

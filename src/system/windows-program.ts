@@ -1,6 +1,6 @@
 // @ts-expect-error The package has no types, and those of DefinitelyTyped lack this function.
 import crossSpawn from 'cross-spawn';
-import { ConfigError } from './errors.js';
+import { ConfigError } from '../errors.js';
 import { isExecutable, programFile, shellArgv } from './platform.js';
 
 /** The arguments for `spawn` or `execFile`. */

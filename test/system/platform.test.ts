@@ -2,24 +2,24 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { commandLine, optionToAdd } from '../src/advice.js';
-import { withQuotingHint } from '../src/cli/failure.js';
-import { invokedTool, typedWords } from '../src/cli/program.js';
-import { batchLink } from '../src/cli/support/batch-link.js';
-import { defaultOptions, type RunOptions } from '../src/cluster/runs/run-options.js';
-import { defaultConfigFile } from '../src/config/config-file.js';
-import { cacheDirectory } from '../src/config/private-file.js';
-import { parseToml } from '../src/config/toml.js';
-import { DataError } from '../src/errors.js';
-import { isOutsideProfile, isWindows, programFile, skipCurrentDirectory } from '../src/platform.js';
-import { notEmptyHint, readManifest } from '../src/runs/backup-files/backup-directory.js';
-import type { Plan } from '../src/runs/records/plan.js';
-import { folderVerdicts, programVerdicts, withLocalPaths } from '../src/runs/runner/this-system.js';
-import { CommandOutputFilter } from '../src/ssh/command-output.js';
-import { hostOfOptions, parseOptions } from '../src/ssh/ssh-config.js';
-import { needsOpenSshOnWindows } from '../src/ssh/ssh-host.js';
-import { windowsPath } from '../src/ssh/windows.js';
-import { canStartOnWindows, windowsLaunch } from '../src/windows-program.js';
+import { commandLine, optionToAdd } from '../../src/advice.js';
+import { withQuotingHint } from '../../src/cli/failure.js';
+import { invokedTool, typedWords } from '../../src/cli/program.js';
+import { batchLink } from '../../src/cli/support/batch-link.js';
+import { defaultOptions, type RunOptions } from '../../src/cluster/runs/run-options.js';
+import { defaultConfigFile } from '../../src/config/config-file.js';
+import { cacheDirectory } from '../../src/config/private-file.js';
+import { parseToml } from '../../src/config/toml.js';
+import { DataError } from '../../src/errors.js';
+import { notEmptyHint, readManifest } from '../../src/runs/backup-files/backup-directory.js';
+import type { Plan } from '../../src/runs/records/plan.js';
+import { folderVerdicts, programVerdicts, withLocalPaths } from '../../src/runs/runner/this-system.js';
+import { CommandOutputFilter } from '../../src/ssh/command-output.js';
+import { hostOfOptions, parseOptions } from '../../src/ssh/ssh-config.js';
+import { needsOpenSshOnWindows } from '../../src/ssh/ssh-host.js';
+import { windowsPath } from '../../src/ssh/windows.js';
+import { isOutsideProfile, isWindows, programFile, skipCurrentDirectory } from '../../src/system/platform.js';
+import { canStartOnWindows, windowsLaunch } from '../../src/system/windows-program.js';
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-platform-'));
 afterAll(() => rmSync(place, { recursive: true }));
@@ -36,14 +36,14 @@ function install(path: string): string {
 const profile = 'C:\\Users\\ops user';
 
 describe('the sources', () => {
-  const source = join(import.meta.dirname, '../src');
+  const source = join(import.meta.dirname, '../../src');
   const filesWith = (pattern: RegExp) =>
     readdirSync(source, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts') && pattern.test(readFileSync(join(source, file), 'utf8')))
       .map((file) => file.replaceAll('\\', '/'));
 
   test('ask for the system in one place', () => {
-    expect(filesWith(/'win32'/)).toEqual(['platform.ts']);
+    expect(filesWith(/'win32'/)).toEqual(['system/platform.ts']);
   });
 
   test("build no path of a node or of a stored file with this system's separator", () => {
