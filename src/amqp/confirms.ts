@@ -1,6 +1,6 @@
-import { stopwatch } from '../clock.js';
+import { stopwatch } from '../async/clock.js';
+import { onAbort } from '../async/on-abort.js';
 import { CheckFailed, type CliError, Interrupted, TimedOut } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import type { Message } from './message.js';
 import type { AmqpSession, PublishOutcome } from './session.js';
 import { Wakeup } from './wakeup.js';

@@ -3,7 +3,7 @@ import { type ManagementApi, path } from '../api/management-api.js';
 import { getNodeWithMemory, listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
-import { stopwatch } from '../clock.js';
+import { stopwatch } from '../async/clock.js';
 import { asUnknown, CheckFailed } from '../errors.js';
 import { counted } from '../format/prose.js';
 

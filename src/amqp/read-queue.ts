@@ -1,5 +1,5 @@
+import { onAbort } from '../async/on-abort.js';
 import { Interrupted, TimedOut, Unavailable } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import type { MemoryGuard } from './memory-guard.js';
 import type { AmqpSession, Delivery } from './session.js';
 import { Wakeup } from './wakeup.js';

@@ -3,7 +3,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
-import { systemClock } from '../clock.js';
+import { systemClock } from '../async/clock.js';
 import { asUnknown } from '../errors.js';
 
 /** In ms. The statistics list a new connection within about 5 s. */

@@ -1,4 +1,4 @@
-import { stopwatch } from '../clock.js';
+import { stopwatch } from '../async/clock.js';
 import { CliError, ConfigError, Interrupted } from '../errors.js';
 import { type ApiSettings, type Endpoint, hostAndPort, parseEndpoint } from './api-settings.js';
 import { Authorization, basicAuthHeader } from './authorization.js';

@@ -1,5 +1,5 @@
+import { collectItems, type Items, mapBatches } from '../async/items.js';
 import { NotOverHttp } from '../errors.js';
-import { collectItems, type Items, mapBatches } from '../items.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound } from './refusals.js';
 import { columnList, expectList, streamItems } from './shapes.js';

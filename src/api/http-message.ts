@@ -1,7 +1,7 @@
 import { pipeline, type Readable } from 'node:stream';
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
+import { onAbort } from '../async/on-abort.js';
 import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import { NoConnectionInTime } from './errors.js';
 import type { Method, Path, RequestOptions } from './management-api.js';
 

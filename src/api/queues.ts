@@ -1,5 +1,5 @@
+import { collectItems, type Items } from '../async/items.js';
 import { DataError, TimedOut } from '../errors.js';
-import { collectItems, type Items } from '../items.js';
 import { type ManagementApi, path, type RequestOptions } from './management-api.js';
 import { checkDeletableName } from './refusals.js';
 import { columnList, expectList, expectObject, streamItems } from './shapes.js';

@@ -1,4 +1,4 @@
-import { mapBatches } from '../items.js';
+import { mapBatches } from '../async/items.js';
 import { ApiUnavailable } from './errors.js';
 import type { ManagementApi, Path, RequestOptions } from './management-api.js';
 

@@ -1,5 +1,5 @@
+import { collectItems, type Items } from '../async/items.js';
 import { AlreadyExists } from '../errors.js';
-import { collectItems, type Items } from '../items.js';
 import { printJson } from './json.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
 import {

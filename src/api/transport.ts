@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { type buildConnector, type Dispatcher, Pool } from 'undici';
-import { onAbort } from '../on-abort.js';
+import { onAbort } from '../async/on-abort.js';
 import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { createConnector } from './connector.js';
 import type { HttpRequest, HttpResponse } from './http-message.js';

@@ -1,5 +1,5 @@
+import { collectItems, mapBatches } from '../async/items.js';
 import { Unavailable } from '../errors.js';
-import { collectItems, mapBatches } from '../items.js';
 import type { ManagementApi } from './management-api.js';
 import { getOverview } from './overview.js';
 import { bindingItems } from './topology.js';

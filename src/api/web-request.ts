@@ -1,4 +1,4 @@
-import { stopwatch } from '../clock.js';
+import { stopwatch } from '../async/clock.js';
 import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { endpointFromUrl, type HttpConnectionSettings } from './api-settings.js';
 import { NoTokenNow } from './errors.js';

@@ -1,3 +1,4 @@
+import { collectItems } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { toolNotice } from '../cluster/tool-notice.js';
 import { askEachVhost, sharingReads, vhostNames } from '../cluster/vhosts.js';
@@ -7,7 +8,6 @@ import { Opaque, type Term } from '../format/erlang/term.js';
 import { type List, type ListFormat, readList } from '../format/read-list.js';
 import type { Row, Rows } from '../format/result.js';
 import { tableCell } from '../format/table-cell.js';
-import { collectItems } from '../items.js';
 import type { CommandInstance } from './command.js';
 import type { NodeToolOptions } from './context.js';
 import { answerOverHttpAlone } from './http-alone.js';

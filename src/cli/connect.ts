@@ -1,4 +1,5 @@
 import type { AdviceRoute } from '../advice.js';
+import { onAbort } from '../async/on-abort.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
 import { isLocalhost, type LocalMachine, splitUrl, thisMachine } from '../config/addresses.js';
@@ -7,7 +8,6 @@ import { type Environment, readVariable, type SettingsFlags } from '../config/fl
 import { findLocalBroker } from '../config/local-broker.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import type { CommandClass } from './command.js';
 import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';

@@ -1,10 +1,10 @@
+import { mapBatches } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
 import { toolNotice } from '../cluster/tool-notice.js';
 import { CliError, TimedOut } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
-import { mapBatches } from '../items.js';
 import type { Banner, CommandInstance } from './command.js';
 import { takesSecret, usesPattern } from './command-syntax.js';
 import { createContext, type SharedState } from './create-context.js';

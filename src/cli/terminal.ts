@@ -1,10 +1,10 @@
 import type { Writable } from 'node:stream';
+import { onAbort } from '../async/on-abort.js';
 import { isToolNotice } from '../cluster/tool-notice.js';
 import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
 import { folded } from '../format/prose.js';
 import { hideSecrets } from '../hide-secrets.js';
-import { onAbort } from '../on-abort.js';
 import { decodeLines } from '../text-lines.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { CliProcess, Screen } from './process.js';

@@ -4,7 +4,7 @@ import { ApiUnavailable } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listedVersion, listNodes } from '../api/nodes.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
-import { type Clock, systemClock } from '../clock.js';
+import { type Clock, systemClock } from '../async/clock.js';
 import { CheckFailed, DataError, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Cluster, Node } from './cluster.js';

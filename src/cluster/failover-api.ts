@@ -1,5 +1,5 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { stopwatch } from '../clock.js';
+import { stopwatch } from '../async/clock.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../errors.js';
 
 export interface FailoverCandidate {

@@ -2,11 +2,11 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { asRecord, filterObjects } from '../api/shapes.js';
+import { onAbort } from '../async/on-abort.js';
 import type { Environment } from '../config/flags-and-env.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import { cacheDirectory, readPrivate, writePrivate } from '../config/private-file.js';
 import type { Settings } from '../config/settings.js';
-import { onAbort } from '../on-abort.js';
 import { openCluster } from './open.js';
 
 /** The kinds of object whose names a cluster can list. */

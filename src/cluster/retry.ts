@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NoConnectionInTime, NoTokenNow } from '../api/errors.js';
 import type { ManagementApi, Method, Path } from '../api/management-api.js';
-import { stopwatch } from '../clock.js';
+import { stopwatch } from '../async/clock.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 
 export interface RetryOptions {

@@ -1,4 +1,5 @@
 import { channelItems } from '../api/connections.js';
+import { prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../cli/support/columns/clients.js';
@@ -6,7 +7,6 @@ import { requireRates } from '../cli/support/columns/rates.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
-import { prefetchFirstBatch } from '../items.js';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,4 +1,5 @@
 import { type Connection, connectionItems } from '../api/connections.js';
+import { mapBatches, prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, rabbitctlOnly } from '../cli/flags/input.js';
 import { clientRows, namingUnlisted } from '../cli/support/client-rows.js';
@@ -8,7 +9,6 @@ import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { mapBatches, prefetchFirstBatch } from '../items.js';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';

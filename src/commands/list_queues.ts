@@ -1,5 +1,6 @@
 import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
+import { collectItems, mapBatches } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
@@ -17,7 +18,6 @@ import { requireRates } from '../cli/support/columns/rates.js';
 import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Result } from '../format/result.js';
-import { collectItems, mapBatches } from '../items.js';
 import { quorumQueueHintFor } from '../queues/mirroring.js';
 import { groupQueues, withShardsGrouped } from '../queues/shards.js';
 import { hasFeature } from '../versions/capabilities.js';

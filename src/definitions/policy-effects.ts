@@ -2,9 +2,9 @@ import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy } from '../api/policies.js';
 import { listQueues } from '../api/queues.js';
 import { exchangeItems } from '../api/topology.js';
+import { collectItems } from '../async/items.js';
 import { joinFirst } from '../first-few.js';
 import { counted } from '../format/prose.js';
-import { collectItems } from '../items.js';
 import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
 import type { PolicyChange } from './policy-losses.js';
 

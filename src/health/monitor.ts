@@ -1,6 +1,6 @@
 import { commandToType } from '../advice.js';
+import type { Clock } from '../async/clock.js';
 import { type Level, levels, outcome } from '../checks/finding.js';
-import type { Clock } from '../clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import { CliError, FileError, Interrupted } from '../errors.js';

@@ -3,7 +3,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
 import { prefetchOrEmpty } from '../api/refusals.js';
 import { type Binding, exchangeItems, sameArguments } from '../api/topology.js';
-import { collectItems, type Items } from '../items.js';
+import { collectItems, type Items } from '../async/items.js';
 
 // A sharded queue is a consistent-hash exchange NAME and the queues NAME.shard-1, NAME.shard-2 … The names are the only
 // record, so it survives an export of definitions, and every user who may list queues can see it.

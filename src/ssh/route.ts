@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import { Duplex, type Readable, type Writable } from 'node:stream';
+import { onAbort } from '../async/on-abort.js';
 import { CliError, ConfigError, Unavailable } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import { isWindows, programFile } from '../system/platform.js';
 import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
 import type { SshSettings } from './host.js';

@@ -8,8 +8,8 @@ import {
 import type { ManagementApi } from '../api/management-api.js';
 import { getStatisticsMode } from '../api/overview.js';
 import { asRecord, messageRate, rateColumns, rateOf } from '../api/shapes.js';
+import { collectItems } from '../async/items.js';
 import { joinFirst } from '../first-few.js';
-import { collectItems } from '../items.js';
 
 /** All connections that share a user, a host and a name. */
 export interface Client {

@@ -1,5 +1,5 @@
 import { getOverview, identityColumns } from '../api/overview.js';
-import { type Clock, stopwatch } from '../clock.js';
+import { type Clock, stopwatch } from '../async/clock.js';
 import { hasBooted } from '../cluster/booted.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';

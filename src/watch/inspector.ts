@@ -1,7 +1,7 @@
 import { printJson } from '../api/json.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import { asRecord, expectList } from '../api/shapes.js';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../async/clock.js';
 import { CliError, NotFound } from '../errors.js';
 import { BackgroundRequest } from './background-requests.js';
 import { clientAddress, fetchClients, givenName } from './clients.js';

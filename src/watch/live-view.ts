@@ -1,5 +1,5 @@
 import type { ManagementApi } from '../api/management-api.js';
-import type { Clock } from '../clock.js';
+import type { Clock } from '../async/clock.js';
 import { Inspector } from './inspector.js';
 import { Frame } from './layout.js';
 import { mainList } from './main-list.js';

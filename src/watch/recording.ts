@@ -1,7 +1,7 @@
 import { createReadStream, type Stats } from 'node:fs';
 import { type FileHandle, open, truncate } from 'node:fs/promises';
+import type { Clock } from '../async/clock.js';
 import { levels } from '../checks/finding.js';
-import type { Clock } from '../clock.js';
 import { DataError } from '../errors.js';
 import { isJson } from '../hide-secrets.js';
 import { fileError } from '../system/file-error.js';

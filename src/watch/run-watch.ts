@@ -1,9 +1,9 @@
-import { systemClock } from '../clock.js';
+import { systemClock } from '../async/clock.js';
+import { onAbort } from '../async/on-abort.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Interrupted } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { Result, Sink } from '../format/result.js';
-import { onAbort } from '../on-abort.js';
 import { type Canvas, LiveView } from './live-view.js';
 import { recordLine, type WatchRecord } from './record.js';
 import { Recording, replay } from './recording.js';

@@ -1,10 +1,10 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
+import type { Clock } from '../async/clock.js';
+import { onAbort } from '../async/on-abort.js';
 import { hiddenVhosts } from '../checks/missing-data.js';
-import type { Clock } from '../clock.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
-import { onAbort } from '../on-abort.js';
 import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.js';
 import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
 import { queueGaps, statisticsGaps } from './gaps.js';

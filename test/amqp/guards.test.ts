@@ -3,7 +3,7 @@ import { findAmqp10Use, isFromAmqp10 } from '../../src/amqp/amqp10.js';
 import { LowMemory, MemoryGuard } from '../../src/amqp/memory-guard.js';
 import { isSameCluster } from '../../src/amqp/same-cluster.js';
 import { ApiRefused } from '../../src/api/errors.js';
-import { systemClock } from '../../src/clock.js';
+import { systemClock } from '../../src/async/clock.js';
 import { NotPermitted } from '../../src/errors.js';
 import { type Answers, fakeApi, type Seen } from '../commands/fakes.js';
 

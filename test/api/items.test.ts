@@ -4,8 +4,8 @@ import { streamJsonArray } from '../../src/api/json-stream.js';
 import { path } from '../../src/api/management-api.js';
 import { prefetchOrEmpty } from '../../src/api/refusals.js';
 import { streamItems } from '../../src/api/shapes.js';
+import { collectItems, prefetchFirstBatch } from '../../src/async/items.js';
 import { NotFound, Unavailable } from '../../src/errors.js';
-import { collectItems, prefetchFirstBatch } from '../../src/items.js';
 import { api, json, serve } from './servers.js';
 
 const faults = {

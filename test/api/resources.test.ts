@@ -12,8 +12,8 @@ import * as policies from '../../src/api/policies.js';
 import { listQueues } from '../../src/api/queues.js';
 import * as users from '../../src/api/users.js';
 import * as vhosts from '../../src/api/vhosts.js';
+import { collectItems } from '../../src/async/items.js';
 import { NotFound, TimedOut } from '../../src/errors.js';
-import { collectItems } from '../../src/items.js';
 import { itemsByRequest } from '../items-by-request.js';
 
 type Seen = [method: string, path: string, options?: RequestOptions | undefined];

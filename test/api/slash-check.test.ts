@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { path } from '../../src/api/management-api.js';
 import { SlashCheckedApi } from '../../src/api/slash-check.js';
+import { collectItems } from '../../src/async/items.js';
 import { NotFound } from '../../src/errors.js';
-import { collectItems } from '../../src/items.js';
 import { type Answers, fakeApi, requests, type Seen } from '../commands/fakes.js';
 
 const test = 'GET whoami%2F';

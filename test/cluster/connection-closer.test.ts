@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
-import { systemClock } from '../../src/clock.js';
+import { systemClock } from '../../src/async/clock.js';
 import type { Node } from '../../src/cluster/cluster.js';
 import { connectionCloser } from '../../src/cluster/connection-closer.js';
 import closeAllUserConnections from '../../src/commands/close_all_user_connections.js';

@@ -1,9 +1,9 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
+import { collectItems } from '../../src/async/items.js';
 import type { CommandClass, CommandInstance } from '../../src/cli/command.js';
 import type { NodeToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
-import { collectItems } from '../../src/items.js';
 import { withTool } from '../cluster/with-tool.js';
 import { itemsByRequest } from '../items-by-request.js';
 

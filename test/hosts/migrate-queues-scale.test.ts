@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { mapSideBySide } from '../../src/side-by-side.js';
+import { mapSideBySide } from '../../src/async/side-by-side.js';
 import type { Lab } from '../lab/lab.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { reportToStderr } from '../lab/report.js';

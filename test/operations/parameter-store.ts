@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../../src/api/management-api.js';
 import { asRecord } from '../../src/api/shapes.js';
-import type { Clock } from '../../src/clock.js';
+import type { Clock } from '../../src/async/clock.js';
 import type { Member } from '../../src/cluster/runs/member.js';
 import { type CliError, NotFound } from '../../src/errors.js';
 

@@ -13,7 +13,7 @@ const belowChecks = [...model, 'config/', 'api/', 'machines/', 'ssh/', 'errors.t
 /** The pure files of `format` that folders use to write text for people. */
 const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
 
-const belowCluster = ['versions/', 'api/', 'format/', 'errors.ts', 'items.ts'];
+const belowCluster = ['versions/', 'api/', 'format/', 'errors.ts', 'async/items.ts'];
 
 const belowRuns = [
   'amqp/',
@@ -21,9 +21,9 @@ const belowRuns = [
   'diagnosis/',
   ...belowChecks,
   ...text,
-  'clock.ts',
+  'async/clock.ts',
   'system/file-error.ts',
-  'items.ts',
+  'async/items.ts',
   'system/make-folder.ts',
   'nearest.ts',
 ];
@@ -47,11 +47,11 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/',
     'errors.ts',
     'system/file-error.ts',
-    'items.ts',
+    'async/items.ts',
     'nearest.ts',
   ],
   'cli/flags/settings.ts': ['api/json.ts'],
-  'cli/support': ['api/', 'clock.ts'],
+  'cli/support': ['api/', 'async/clock.ts'],
   cli: [
     ...model,
     'config/',
@@ -61,7 +61,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'ssh/redact.ts',
     'errors.ts',
     'system/file-error.ts',
-    'items.ts',
+    'async/items.ts',
     'nearest.ts',
   ],
   config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'system/make-folder.ts', 'nearest.ts'],
@@ -70,14 +70,14 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   status: ['cluster/', ...belowCluster],
   'versions/khepri.ts': ['api/feature-flags.ts'],
   'versions/refusals': ['api/', 'nearest.ts'],
-  cluster: ['config/', 'machines/', 'ssh/', 'clock.ts', ...belowCluster],
-  amqp: [...model, 'api/', 'errors.ts', 'system/file-error.ts', 'clock.ts', 'format/prose.ts'],
-  checks: [...belowChecks, 'items.ts', 'system/file-error.ts'],
+  cluster: ['config/', 'machines/', 'ssh/', 'async/clock.ts', ...belowCluster],
+  amqp: [...model, 'api/', 'errors.ts', 'system/file-error.ts', 'async/clock.ts', 'format/prose.ts'],
+  checks: [...belowChecks, 'async/items.ts', 'system/file-error.ts'],
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'system/file-error.ts'],
-  health: ['checks/', 'diagnosis/', 'watch/', 'clock.ts', ...belowChecks, ...text, 'nearest.ts'],
+  health: ['checks/', 'diagnosis/', 'watch/', 'async/clock.ts', ...belowChecks, ...text, 'nearest.ts'],
   doctor: ['checks/', 'diagnosis/', ...belowChecks, ...text],
-  watch: ['checks/', ...model, 'config/', 'api/', ...text, 'clock.ts', 'errors.ts', 'system/file-error.ts'],
+  watch: ['checks/', ...model, 'config/', 'api/', ...text, 'async/clock.ts', 'errors.ts', 'system/file-error.ts'],
   generate: [
     ...model,
     'config/',
@@ -92,7 +92,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   operations: ['runs/', ...belowRuns],
   runs: belowRuns,
-  api: ['errors.ts', 'items.ts', 'nearest.ts', 'clock.ts'],
+  api: ['errors.ts', 'async/items.ts', 'nearest.ts', 'async/clock.ts'],
   output: ['format/', 'api/json.ts', 'errors.ts'],
   machines: ['ssh/', 'format/result.ts', 'errors.ts'],
   ssh: [
@@ -100,11 +100,11 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'format/visible.ts',
     'errors.ts',
     'system/file-error.ts',
-    'items.ts',
+    'async/items.ts',
     'system/make-folder.ts',
     'nearest.ts',
   ],
-  format: ['errors.ts', 'system/file-error.ts', 'items.ts', 'nearest.ts'],
+  format: ['errors.ts', 'system/file-error.ts', 'async/items.ts', 'nearest.ts'],
   'system/file-error.ts': ['errors.ts'],
   'text-input.ts': ['errors.ts'],
   'text-lines.ts': ['errors.ts'],
@@ -118,10 +118,10 @@ const forAll = [
   'advice.ts',
   'first-few.ts',
   'hide-secrets.ts',
-  'on-abort.ts',
+  'async/on-abort.ts',
   'system/platform.ts',
   'quantities.ts',
-  'side-by-side.ts',
+  'async/side-by-side.ts',
   'text-input.ts',
   'text-lines.ts',
   'system/windows-program.ts',
@@ -129,7 +129,7 @@ const forAll = [
 ];
 
 /** The files of these folders need permission even to import each other. */
-const basics = ['system'];
+const basics = ['async', 'system'];
 
 /** These count as `src/cli`: they describe command classes, and the command line loads them on demand. */
 const partsOfCli = ['src/cli/help', 'src/cli/completion'];
@@ -154,7 +154,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
 
 it('only onAbort adds abort listeners, because it supports hundreds per signal', () => {
   const others = [...sources.keys()].filter((file) => /\.addEventListener\('abort'/.test(readFileSync(file, 'utf8')));
-  expect(others).toEqual(['src/on-abort.ts']);
+  expect(others).toEqual(['src/async/on-abort.ts']);
 });
 
 it('folders import only the folders that they are allowed to', () => {

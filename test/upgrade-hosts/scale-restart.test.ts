@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type ChannelModel, connect } from 'amqplib';
 import { expect, test } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
-import { mapSideBySide } from '../../src/side-by-side.js';
+import { mapSideBySide } from '../../src/async/side-by-side.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { declareQueues } from '../hosts/scale/declare-queues.js';
 import type { Lab } from '../lab/lab.js';

@@ -1,5 +1,5 @@
 import { ApiUnavailable } from '../../src/api/errors.js';
-import type { Clock } from '../../src/clock.js';
+import type { Clock } from '../../src/async/clock.js';
 import type { Cluster, Node } from '../../src/cluster/cluster.js';
 import type { WatchRecord } from '../../src/watch/record.js';
 import { Sampler, type SamplerOptions } from '../../src/watch/sampler.js';

@@ -3,7 +3,7 @@
 import { lines } from '../../advice.js';
 import { type Channel, type Consumer, channelItems, consumerItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { collectItems } from '../../items.js';
+import { collectItems } from '../../async/items.js';
 import { exactPatterns } from '../../queues/quorum/policies.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';

@@ -4,11 +4,11 @@ import { type Connection, consumerItems, listConnections, listSessions } from '.
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { collectItems } from '../../async/items.js';
+import { mapSideBySide } from '../../async/side-by-side.js';
 import { asUnknown } from '../../errors.js';
 import { joinFirst } from '../../first-few.js';
-import { collectItems } from '../../items.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
-import { mapSideBySide } from '../../side-by-side.js';
 import { queueName } from '../finding.js';
 
 /** A consumer. For some protocols, the server names no client. */

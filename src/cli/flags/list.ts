@@ -1,8 +1,8 @@
+import { collectItems } from '../../async/items.js';
 import { UsageError } from '../../errors.js';
 import { Float, type Term } from '../../format/erlang/term.js';
 import type { Result, Row, Rows } from '../../format/result.js';
 import { isNumber, tableCell } from '../../format/table-cell.js';
-import { collectItems } from '../../items.js';
 import { nearest } from '../../nearest.js';
 import { parseSize } from '../../quantities.js';
 import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';

@@ -3,12 +3,12 @@ import { type Connection, listClientConnections } from '../../api/connections.js
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { rateOf } from '../../api/shapes.js';
+import type { Items } from '../../async/items.js';
 import { asUnknown } from '../../errors.js';
 import type { Term } from '../../format/erlang/term.js';
 import { counted } from '../../format/prose.js';
 import type { Rows } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
-import type { Items } from '../../items.js';
 import {
   byteRate,
   type Client,

@@ -1,8 +1,8 @@
+import { collectItems, type Items, mapBatches } from '../../async/items.js';
 import type { Settings } from '../../config/settings.js';
 import { NotOverHttp, UsageError } from '../../errors.js';
 import { Atom, type Properties } from '../../format/erlang/term.js';
 import { type Result, type Rows, value } from '../../format/result.js';
-import { collectItems, type Items, mapBatches } from '../../items.js';
 import { nearest } from '../../nearest.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import type { Context } from '../context.js';

@@ -6,10 +6,10 @@ import {
 } from '../../api/connections.js';
 import { listUserPermissions, type Permission } from '../../api/permissions.js';
 import { emptyIfNotFound, isFound } from '../../api/refusals.js';
+import { mapSideBySide, requestsAtOnce } from '../../async/side-by-side.js';
 import { joinNames } from '../../checks/finding.js';
 import { connectionCloser } from '../../cluster/connection-closer.js';
 import { CliError, Interrupted } from '../../errors.js';
-import { mapSideBySide, requestsAtOnce } from '../../side-by-side.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import type { MigrationRun } from './migration-run.js';
 

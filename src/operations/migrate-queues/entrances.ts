@@ -12,6 +12,7 @@ import {
   listBindings,
   listExchangeNames,
 } from '../../api/topology.js';
+import { requestsAtOnce } from '../../async/side-by-side.js';
 import {
   declareEntrance,
   entranceDefinition,
@@ -19,7 +20,6 @@ import {
   entrancePattern,
   openEntrance,
 } from '../../queues/rules/entrance.js';
-import { requestsAtOnce } from '../../side-by-side.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import type { MigrationRun } from './migration-run.js';
 import type { Move } from './move.js';

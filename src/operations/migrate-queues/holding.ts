@@ -8,10 +8,10 @@ import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } f
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
+import { collectItems } from '../../async/items.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { collectItems } from '../../items.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { noLimit, type PolicyUser, reassignPolicies } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';

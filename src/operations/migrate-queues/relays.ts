@@ -3,10 +3,10 @@
 
 import { isFound } from '../../api/refusals.js';
 import { type Binding, bindingsBetween, unbind } from '../../api/topology.js';
+import { mapSideBySide } from '../../async/side-by-side.js';
 import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
-import { mapSideBySide } from '../../side-by-side.js';
 import { addBinding, byQueue, explicitBindings, lacking, saveBindings } from './bindings.js';
 import { readPolicies } from './counts.js';
 import { markRings } from './keep-keys.js';

@@ -1,6 +1,6 @@
 import { getQueue, listQueues, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { mapSideBySide } from '../../side-by-side.js';
+import { mapSideBySide } from '../../async/side-by-side.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { type MigrationRun, messagesIn } from './migration-run.js';
 

@@ -1,8 +1,8 @@
 import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { checkVhost } from '../../api/vhosts.js';
+import { systemClock } from '../../async/clock.js';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

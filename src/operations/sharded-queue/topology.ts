@@ -16,10 +16,10 @@ import {
   listBindings,
   type QueueDefinition,
 } from '../../api/topology.js';
+import { collectItems } from '../../async/items.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { collectItems } from '../../items.js';
 import { quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
 import { isServing, parseShardName } from '../../queues/shards.js';
 import type { Engine } from '../../runs/engine/engine.js';

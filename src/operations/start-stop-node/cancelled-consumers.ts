@@ -1,6 +1,6 @@
+import { systemClock } from '../../async/clock.js';
 import { joinNames } from '../../checks/finding.js';
 import { consumerTexts, listLiveConsumers, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.js';
-import { systemClock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { asUnknown } from '../../errors.js';
 import {

@@ -1,5 +1,6 @@
 import { commandToType, lines } from '../../advice.js';
 import { printJson } from '../../api/json.js';
+import { stopwatch, systemClock } from '../../async/clock.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { joinNames, messageOf, queueName } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
@@ -8,7 +9,6 @@ import { federation } from '../../checks/preflight/federation.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
 import { type CriticalQueue, quorumCritical, quorumCriticalByTool } from '../../checks/quorum.js';
 import { isApplicationRunning } from '../../checks/views.js';
-import { stopwatch, systemClock } from '../../clock.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';

@@ -3,7 +3,7 @@ import { listParameters, type Parameter } from '../../api/parameters.js';
 import type { Policy } from '../../api/policies.js';
 import { asRecord } from '../../api/shapes.js';
 import { exchangeItems } from '../../api/topology.js';
-import { collectItems } from '../../items.js';
+import { collectItems } from '../../async/items.js';
 import { patternMatches } from '../policies.js';
 import { hasFederationKey } from './routes.js';
 

@@ -1,8 +1,8 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies } from '../../api/policies.js';
 import { type Binding, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
+import { collectItems } from '../../async/items.js';
 import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
-import { collectItems } from '../../items.js';
 import type { deadLetterRoute } from './policy.js';
 
 /** The exchanges of a virtual host by name, without the default exchange and the temporary ones. */

@@ -1,4 +1,4 @@
-import { mapSideBySide } from '../../side-by-side.js';
+import { mapSideBySide } from '../../async/side-by-side.js';
 import type { Engine } from './engine.js';
 
 export interface EachOptions {

@@ -1,6 +1,6 @@
+import type { Clock } from '../../async/clock.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
-import type { Clock } from '../../clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { type ClusterState, defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Clock, suspendedMs } from '../../clock.js';
+import { type Clock, suspendedMs } from '../../async/clock.js';
 import { commandOfRun, thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { CliError, FileError, UsageError } from '../../errors.js';

@@ -1,5 +1,5 @@
 import { NoTokenNow } from '../../api/errors.js';
-import { type Clock, suspendedMs } from '../../clock.js';
+import { type Clock, suspendedMs } from '../../async/clock.js';
 import { CliError, ConfigError, Locked, NotPermitted, TimedOut, UsageError } from '../../errors.js';
 import { Paused } from './engine.js';
 

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../async/clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import {
   clusterParameters,

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../async/clock.js';
 import { heartbeatIntervalMs, type LockRecord, machineLockOf, planFields } from '../../cluster/runs/lock-record.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { StateName } from '../../cluster/runs/state-name.js';

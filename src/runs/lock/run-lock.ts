@@ -1,7 +1,7 @@
 import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../async/clock.js';
 import {
   besidePlanParameter,
   clusterParameters,

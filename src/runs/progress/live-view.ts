@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../async/clock.js';
 import { type Paint, painter } from '../../format/colours.js';
 import { folded } from '../../format/prose.js';
 import type { RunEvent } from '../records/event.js';

@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../async/clock.js';
 import { type Paint, painter } from '../../format/colours.js';
 import { counted } from '../../format/prose.js';
 import { clockTime, duration } from '../../format/time-text.js';

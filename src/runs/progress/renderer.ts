@@ -1,4 +1,4 @@
-import type { Clock } from '../../clock.js';
+import type { Clock } from '../../async/clock.js';
 import type { RunEvent } from '../records/event.js';
 import { LiveView } from './live-view.js';
 import { LogView } from './log-view.js';

@@ -1,4 +1,4 @@
-import { systemClock } from '../../clock.js';
+import { systemClock } from '../../async/clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { commandOf, type RunKind, stopsCluster, stopsNoNode, titleOfKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

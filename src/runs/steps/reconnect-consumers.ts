@@ -1,5 +1,6 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { mapSideBySide } from '../../async/side-by-side.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import {
   type Cancellation,
@@ -17,7 +18,6 @@ import {
 import { connectionCloser } from '../../cluster/connection-closer.js';
 import { TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { mapSideBySide } from '../../side-by-side.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import type { Engine } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';

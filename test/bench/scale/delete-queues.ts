@@ -1,5 +1,5 @@
 import { Pool } from 'undici';
-import { mapSideBySide } from '../../../src/side-by-side.js';
+import { mapSideBySide } from '../../../src/async/side-by-side.js';
 import { asAdministrator } from '../../hosts/as-administrator.js';
 import { declareQueues } from '../../hosts/scale/declare-queues.js';
 import type { LabHost } from '../../lab/lab-host.js';

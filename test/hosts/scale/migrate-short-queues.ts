@@ -1,4 +1,4 @@
-import { mapSideBySide } from '../../../src/side-by-side.js';
+import { mapSideBySide } from '../../../src/async/side-by-side.js';
 import { tryRun } from '../../lab/child-process.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import { programArgv } from '../../program.js';

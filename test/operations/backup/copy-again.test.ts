@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/async/clock.js';
 import { archiveOf } from '../../../src/operations/backup/local-copy.js';
 import { dataFile } from '../../../src/runs/backup-files/backup-directory.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';

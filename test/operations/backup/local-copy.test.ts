@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/async/clock.js';
 import { withBrokerPaths } from '../../../src/machines/broker/broker-scripts.js';
 import { copyData, download, hasLocalCopy } from '../../../src/operations/backup/local-copy.js';
 import { dataFile } from '../../../src/runs/backup-files/backup-directory.js';

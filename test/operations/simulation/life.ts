@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/clock.js';
+import type { Clock } from '../../../src/async/clock.js';
 import type { LockRecord } from '../../../src/cluster/runs/lock-record.js';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
 import { Unavailable, UsageError } from '../../../src/errors.js';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/async/clock.js';
 import { TimedOut } from '../../../src/errors.js';
 import { withTimeLimit } from '../../../src/runs/engine/wait-until.js';
 import { Timeline } from '../../operations/simulation/timeline.js';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/async/clock.js';
 import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.js';
 import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';

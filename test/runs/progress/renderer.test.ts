@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../src/clock.js';
+import { systemClock } from '../../../src/async/clock.js';
 import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
 import { progressText } from '../../../src/runs/steps/shovels.js';

@@ -8,10 +8,10 @@ import { isFound } from '../../../api/refusals.js';
 import { bind, declareExchange, declareQueue } from '../../../api/topology.js';
 import { whoAmI } from '../../../api/users.js';
 import { deleteVhost, putVhost } from '../../../api/vhosts.js';
-import { type Clock, systemClock as clock } from '../../../clock.js';
+import { type Clock, systemClock as clock } from '../../../async/clock.js';
+import { requestsAtOnce } from '../../../async/side-by-side.js';
 import { CheckFailed } from '../../../errors.js';
 import { waitUntil } from '../../../runs/engine/wait-until.js';
-import { requestsAtOnce } from '../../../side-by-side.js';
 
 /** The cost of one move by a shovel into a quorum queue. The parts add up. */
 export interface Speed {
