@@ -44,7 +44,7 @@ export default defineConfig({
       // The expected texts quote advice for sh. windows-words.test.ts has the other spelling.
       name: 'advice-for-sh',
       transform: (code, id) =>
-        /\/src\/advice(-text)?\.ts$/.test(id) ? code.replaceAll('windows = isWindows', 'windows = false') : undefined,
+        /\/src\/text\/advice\.ts$/.test(id) ? code.replaceAll('windows = isWindows', 'windows = false') : undefined,
     },
   ],
   test: {

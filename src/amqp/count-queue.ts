@@ -1,9 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
-import { commandToType } from '../advice.js';
 import { countReadyMessages, getQueue, type Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Unavailable } from '../errors.js';
 import { isServing } from '../queues/shards.js';
+import { commandToType } from '../text/advice.js';
 import type { AmqpSession } from './session.js';
 
 /** In ms. The state and the counts over HTTP follow the queue within about 5 s. */

@@ -1,9 +1,9 @@
-import { commandToType } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type DeliveryLimit, findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import { commandToType } from '../text/advice.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
 import { amqp10Losses, convertsAmqp10, findAmqp10Use } from './amqp10.js';
 import { countQueue } from './count-queue.js';

@@ -11,7 +11,7 @@ import { policyDefinitionOf, readVhostPolicies } from '../queues/rules/policy.js
 import { readReadySample } from '../queues/rules/queue-facts.js';
 import { hasLimit, lengthLimitsOf } from '../queues/rules/room.js';
 import { fileError } from '../system/file-error.js';
-import { decodeChunks } from '../text-input.js';
+import { decodeChunks } from '../text/text-input.js';
 import { Confirms } from './confirms.js';
 import { countQueue } from './count-queue.js';
 import { findQueue } from './find-queue.js';

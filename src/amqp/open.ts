@@ -6,7 +6,7 @@ import { ApiUnavailable } from '../api/errors.js';
 import { getListeners, getOverview, type Listener } from '../api/overview.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
-import { hideLogin } from '../hide-secrets.js';
+import { hideLogin } from '../text/hide-secrets.js';
 import { isSameCluster } from './same-cluster.js';
 import { AmqpSession, type SessionOptions } from './session.js';
 

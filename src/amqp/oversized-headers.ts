@@ -1,6 +1,6 @@
-import { commandInSh } from '../advice.js';
 import { DataError } from '../errors.js';
 import { isWindows } from '../system/platform.js';
+import { commandInSh } from '../text/advice.js';
 import { type Message, maxHeaderBytes } from './message.js';
 import { isTable, publishOptions } from './publish-options.js';
 

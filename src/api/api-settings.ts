@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { ConfigError } from '../errors.js';
-import { hideLogin } from '../hide-secrets.js';
+import { hideLogin } from '../text/hide-secrets.js';
 
 /** Connection settings for a node or a token server. */
 export interface HttpConnectionSettings {

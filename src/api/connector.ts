@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { Client, errors } from 'undici';
-import { usesContainers } from '../advice.js';
 import { onAbort } from '../async/on-abort.js';
 import { CliError } from '../errors.js';
+import { usesContainers } from '../text/advice.js';
 import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
 import { ApiUnavailable } from './errors.js';
 import { type HttpProxy, parseProxy, proxyRefusedError, proxyUnreachableError } from './proxy.js';

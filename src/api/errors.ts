@@ -1,5 +1,5 @@
-import { commandToType, lines, usernameOrigin } from '../advice.js';
 import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
+import { commandToType, lines, usernameOrigin } from '../text/advice.js';
 
 /**
  * Why an API is unavailable:

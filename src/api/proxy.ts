@@ -1,5 +1,5 @@
 import { ConfigError } from '../errors.js';
-import { hideLogin } from '../hide-secrets.js';
+import { hideLogin } from '../text/hide-secrets.js';
 import { type Endpoint, endpointFromUrl, hostAndPort } from './api-settings.js';
 import { basicAuthHeader } from './authorization.js';
 import { ProxyFailed } from './errors.js';

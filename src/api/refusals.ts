@@ -1,6 +1,6 @@
-import { commandToType } from '../advice.js';
 import { type Items, prefetchFirstBatch } from '../async/items.js';
 import { DataError, NoSuchUser, NotFound } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import { AccessRefused, ApiRefused, ApiUnavailable } from './errors.js';
 import type { ManagementApi } from './management-api.js';
 import { whoAmI } from './users.js';

@@ -1,6 +1,6 @@
-import { commandOnMachine, usesContainers } from '../advice.js';
 import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.js';
-import { hideSecrets } from '../hide-secrets.js';
+import { commandOnMachine, usesContainers } from '../text/advice.js';
+import { hideSecrets } from '../text/hide-secrets.js';
 import {
   AccessRefused,
   ApiRefused,

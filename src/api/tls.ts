@@ -10,7 +10,7 @@ import {
   type SecureContext,
 } from 'node:tls';
 import { ConfigError } from '../errors.js';
-import { decodeAsciiFormat } from '../text-lines.js';
+import { decodeAsciiFormat } from '../text/text-lines.js';
 import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { waitUntilConnected } from './connector.js';
 import { trustedCas } from './trusted-cas.js';

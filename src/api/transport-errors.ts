@@ -1,5 +1,5 @@
-import { commandOnMachine, usesContainers } from '../advice.js';
 import { CliError } from '../errors.js';
+import { commandOnMachine, usesContainers } from '../text/advice.js';
 import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
 import { ApiUnavailable, type UnavailableReason } from './errors.js';
 

@@ -1,4 +1,4 @@
-import { commandOnMachine, commandToType, lines } from '../advice.js';
+import { commandOnMachine, commandToType, lines } from '../text/advice.js';
 import { expiringInFiles, type StoredCertificate } from './certificate-files.js';
 import {
   type HealthFinding,

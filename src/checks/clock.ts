@@ -1,7 +1,7 @@
-import { containerOfNode } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import type { Host } from '../ssh/host.js';
 import { script } from '../ssh/script.js';
+import { containerOfNode } from '../text/advice.js';
 import { type DoctorItem, ok, warning } from './doctor-item.js';
 import {
   formatNumber,

@@ -1,9 +1,10 @@
 // With Khepri, a node that has booted empty can become a follower of its old cluster and keep the start of its own log.
 // It then looks like a member, but lacks the oldest users, queues and bindings. Only its cluster id shows that.
-import { commandToType } from '../advice.js';
+
 import type { ManagementApi } from '../api/management-api.js';
 import { getGlobalParameter } from '../api/parameters.js';
 import { asUnknown, CheckFailed, NotPermitted } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { type HealthFinding, joinNames, type Outcome, outcome } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';

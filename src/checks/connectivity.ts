@@ -1,6 +1,5 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
-import { commandToType } from '../advice.js';
 import { ApiUnavailable, tagHint } from '../api/errors.js';
 import { getOverview, identityColumns } from '../api/overview.js';
 import { slashError, testSlashHandling } from '../api/slash-check.js';
@@ -9,6 +8,7 @@ import type { Node } from '../cluster/cluster.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import type { NodeSettings } from '../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import { compareVersions } from '../versions/capabilities.js';
 import { attempt, type Branch, type DoctorItem, failure, ok, skipped, warning } from './doctor-item.js';
 import type { InspectedMachine } from './machine-inspection.js';

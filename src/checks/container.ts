@@ -1,8 +1,8 @@
-import { commandOnEngine, lines } from '../advice.js';
 import { CliError, Interrupted } from '../errors.js';
 import { logWords, readContainerLog, readPreviousLog } from '../machines/containers/container-log.js';
 import { readContainerState } from '../machines/containers/container-state.js';
 import { type Container, type ContainerState, containerText, type DeadPhase } from '../ssh/container.js';
+import { commandOnEngine, lines } from '../text/advice.js';
 import { explainFailedBoot } from './failed-boot.js';
 
 /** Why a node's container does not run. */

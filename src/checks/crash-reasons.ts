@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { hideInLog } from '../hide-secrets.js';
+import { hideInLog } from '../text/hide-secrets.js';
 
 export interface CrashReason {
   /** A failed boot, the report of a process or its supervisor, or any other logged error. */

@@ -1,8 +1,8 @@
-import { commandToType } from '../advice.js';
 import { requireConnection } from '../cluster/tool-connection.js';
 import { CheckFailed } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
+import { commandToType } from '../text/advice.js';
 import { type HealthFinding, joinNames, namesOf, queueNames, queueSubjects } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';
 

@@ -1,9 +1,9 @@
-import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
 import { clientsWithMostConnections, topClientsText } from '../status/clients.js';
+import { commandToType, containerOfNode, lines } from '../text/advice.js';
 import { formatNumber } from './finding.js';
 
 /** A broker's open files, as its machine counts them. A broker that has none left cannot say so itself. */

@@ -1,7 +1,7 @@
-import { commandOnMachine, commandToType, lines } from '../advice.js';
 import { CheckFailed } from '../errors.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
+import { commandOnMachine, commandToType, lines } from '../text/advice.js';
 import { formatNumber, type HealthFinding, queueName } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';
 

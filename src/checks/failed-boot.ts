@@ -1,4 +1,4 @@
-import { hideInLog } from '../hide-secrets.js';
+import { hideInLog } from '../text/hide-secrets.js';
 import { latestAttempts, reasonInLog } from './boot-failures.js';
 import { crashReasons, logExcerpt } from './crash-reasons.js';
 

@@ -1,9 +1,9 @@
-import { commandToType, lines, migrationAdvice } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { CheckFailed } from '../errors.js';
 import { readContainerLog } from '../machines/containers/container-log.js';
 import { runAsRoot } from '../ssh/sudo.js';
+import { commandToType, lines, migrationAdvice } from '../text/advice.js';
 import { type CheckedKind, findRefusals } from '../versions/refusals/refusals.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
 import { type HealthFinding, joinNames, notChecked, type Outcome } from './finding.js';

@@ -1,7 +1,7 @@
 import type { Override } from '../cluster/runs/run-options.js';
 import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { CliError } from '../errors.js';
-import { joinFirst } from '../first-few.js';
+import { joinFirst } from '../text/first-few.js';
 
 /** Why a member gives no answer of its own. `indirect`: this client cannot address it, as behind a load balancer. */
 export type Obstacle = 'booting' | 'down' | 'indirect' | 'silent';

@@ -1,6 +1,5 @@
 // A feature flag cannot be disabled again. Whatever enables or advises one asks this file about all members first.
 
-import { commandToType } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
@@ -8,6 +7,7 @@ import { getOverview, type Overview } from '../api/overview.js';
 import { CheckFailed } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { type Finding, joinNames } from './finding.js';
 import { askEach } from './node-queries.js';

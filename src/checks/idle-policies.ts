@@ -1,6 +1,6 @@
-import { commandToType } from '../advice.js';
 import type { Policy, PolicyKind } from '../api/policies.js';
 import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
+import { commandToType } from '../text/advice.js';
 import { type HealthNote, joinNames, queueName } from './finding.js';
 
 /** A policy that has not been seen to apply, and the first reason for that. */

@@ -1,12 +1,12 @@
 // Only a consumer or a basic.get renews the lease (`expires`) of a quorum queue. Declaring it again, which keeps a
 // classic queue alive, does not.
 
-import { commandToType, lines, settingCommands } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord, rateOf } from '../api/shapes.js';
 import { relaxedCheckSetting } from '../queues/quorum/redeclaration.js';
 import { changeQueueCommand } from '../queues/rules/arguments.js';
 import { deadLetterRoute, limitOf } from '../queues/rules/policy.js';
+import { commandToType, lines, settingCommands } from '../text/advice.js';
 import { type HealthFinding, joinNames, queueNames, queueSubjects } from './finding.js';
 
 /** Tells whether a queue will expire with its messages. That is `unknown` without its statistics. */

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { type FederationLink, listFederationLinks, listShovels, type Shovel } from '../api/links.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import type { Parameter } from '../api/parameters.js';
@@ -6,7 +5,8 @@ import { expectList } from '../api/shapes.js';
 import { getCurrentUser } from '../api/users.js';
 import type { Node } from '../cluster/cluster.js';
 import { NotFound } from '../errors.js';
-import { hideSecrets } from '../hide-secrets.js';
+import { commandToType } from '../text/advice.js';
+import { hideSecrets } from '../text/hide-secrets.js';
 import {
   type HealthFinding,
   joinNames,

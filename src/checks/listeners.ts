@@ -1,9 +1,9 @@
-import { commandToType } from '../advice.js';
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
 import { listenersViaTool } from '../cluster/discovery.js';
 import { CheckFailed, NotFound } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import { settingsOfTerms } from '../versions/config-settings.js';
 import type { HealthFinding, Outcome } from './finding.js';
 import { eachNode } from './node-queries.js';

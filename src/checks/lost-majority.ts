@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode } from '../advice.js';
+import { commandToType, containerOfNode } from '../text/advice.js';
 
 type Names = readonly string[];
 

@@ -1,7 +1,7 @@
-import { commandOnMachine, commandToType, lines, startAdvice } from '../advice.js';
 import { headOf } from '../config/addresses.js';
 import { slowBootWarning } from '../machines/broker/boot-time.js';
-import { megabytes } from '../quantities.js';
+import { commandOnMachine, commandToType, lines, startAdvice } from '../text/advice.js';
+import { megabytes } from '../text/quantities.js';
 import { latestInLog } from './boot-failures.js';
 import { checkMachineClock } from './clock.js';
 import { logCommand } from './container.js';

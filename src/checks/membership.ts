@@ -1,6 +1,6 @@
-import { commandToType, startAdvice } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Overview } from '../api/overview.js';
+import { commandToType, startAdvice } from '../text/advice.js';
 import {
   type HealthFinding,
   joinNames,

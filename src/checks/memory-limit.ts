@@ -1,6 +1,6 @@
-import { commandToType, lines } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { CheckFailed } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 import { limitScript, readMachineOnce } from './clock.js';
 import { formatNumber, type HealthFinding, mergeOutcomes, notChecked, type Outcome, outcome } from './finding.js';
 import { askEach, type NamedNode } from './node-queries.js';

@@ -1,7 +1,7 @@
-import { commandToType, lines, migrationAdvice } from '../advice.js';
 import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { listQueuesWithPolicies } from '../queues/queue-policies.js';
+import { commandToType, lines, migrationAdvice } from '../text/advice.js';
 import { type HealthFinding, joinNames, queueNames, queueSubjects } from './finding.js';
 import { type NamedNode, runsWith } from './node-queries.js';
 import { type CriticalQueue, criticalQueues } from './quorum.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { ApiRefused, ApiUnavailable } from '../api/errors.js';
 import type { Path } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
@@ -8,6 +7,7 @@ import { requireConnection } from '../cluster/tool-connection.js';
 import { withToolOptions } from '../cluster/tool-words.js';
 import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../errors.js';
 import { parseToolJson } from '../machines/broker/rabbitmqctl.js';
+import { commandToType } from '../text/advice.js';
 import { type Feature, hasFeature } from '../versions/capabilities.js';
 import { type CheckName, type HealthFinding, type Outcome, outcome } from './finding.js';
 import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';

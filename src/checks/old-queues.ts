@@ -1,12 +1,12 @@
 // On 4.1 and 4.2, a quorum queue leaves the machine version of 3.13 only when all its replicas have reported a newer one.
 // Once rabbitmq_4.0.0 is on, a queue that has not left it confirms and drops messages, and a consumer crashes it for good.
 
-import { commandToType, lines } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import { requireConnection } from '../cluster/tool-connection.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
 import type { ToolNode } from '../queues/ask-queues.js';
 import { script } from '../ssh/script.js';
+import { commandToType, lines } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { decodeQueue } from './dead-replicas.js';
 import { joinNames, queueNames } from './finding.js';

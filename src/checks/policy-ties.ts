@@ -1,10 +1,10 @@
-import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { type Queue, queueItems } from '../api/queues.js';
 import { exchangeItems } from '../api/topology.js';
 import { CliError, Interrupted, NotOverHttp } from '../errors.js';
 import { type PolicyTarget, patternMatches, policiesThatMatch } from '../queues/policies.js';
+import { commandToType } from '../text/advice.js';
 import { type HealthNote, joinNames, queueName, type Subject } from './finding.js';
 import { type IdlePolicy, idleNotes, visitIdle } from './idle-policies.js';
 

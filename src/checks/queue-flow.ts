@@ -1,6 +1,5 @@
 // Finds queues that drop messages, and queues that grow without a consumer.
 
-import { commandToType, lines } from '../advice.js';
 import { printJson } from '../api/json.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { statisticsModeOf } from '../api/overview.js';
@@ -10,6 +9,7 @@ import { NotFound } from '../errors.js';
 import { exactPatterns } from '../queues/quorum/policies.js';
 import { deadLetterRoute, limitOf } from '../queues/rules/policy.js';
 import { lengthLimitsOf } from '../queues/rules/room.js';
+import { commandToType, lines } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import {
   formatNumber,

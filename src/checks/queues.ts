@@ -1,10 +1,10 @@
-import { commandToType, lines } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { type Queue, queueItems, queueItemsWithDown } from '../api/queues.js';
 import { hasQueueTotals } from '../api/unlisted-queues.js';
 import { collectItems } from '../async/items.js';
 import { type CliError, NotFound, NotPermitted } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import {
   formatNumber,

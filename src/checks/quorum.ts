@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { path } from '../api/management-api.js';
 import type { Queue } from '../api/queues.js';
@@ -6,6 +5,7 @@ import { asRecord } from '../api/shapes.js';
 import { hasNotConnected } from '../cluster/tool-connection.js';
 import { CheckFailed, NotFound } from '../errors.js';
 import { listPlacements } from '../queues/queue-replicas.js';
+import { commandToType, lines } from '../text/advice.js';
 import { type HealthFinding, joinNames, type Outcome, queueNames, queueSubjects } from './finding.js';
 import {
   askNodeTool,

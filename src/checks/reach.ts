@@ -1,6 +1,6 @@
-import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
 import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { asUnknown, NotPermitted, TimedOut } from '../errors.js';
+import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
 import { areUsedUp, describeUsedUp, readDescriptors } from './descriptors.js';
 import { type HealthFinding, joinNames, type Outcome, outcome } from './finding.js';
 import { answering, type NodeAnswers, rowOf, type Snapshot } from './snapshot.js';

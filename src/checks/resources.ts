@@ -1,10 +1,10 @@
-import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { ThresholdName } from '../config/health-thresholds.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import type { Alarm } from '../status/cluster-status.js';
 import { getAlarms } from '../status/node-check.js';
+import { commandToType, containerOfNode, lines } from '../text/advice.js';
 import {
   type CheckName,
   formatNumber,

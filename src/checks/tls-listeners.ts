@@ -1,4 +1,3 @@
-import { usesContainers } from '../advice.js';
 import { parseEndpoint } from '../api/api-settings.js';
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
@@ -7,6 +6,7 @@ import type { ServedCertificate } from '../api/served-certificates.js';
 import { listenersViaTool } from '../cluster/discovery.js';
 import { isLoopback } from '../config/addresses.js';
 import { CheckFailed, Defect } from '../errors.js';
+import { usesContainers } from '../text/advice.js';
 import { askEach } from './node-queries.js';
 import type { AnsweringNode } from './snapshot.js';
 

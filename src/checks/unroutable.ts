@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import { type Channel, type Connection, channelItems } from '../api/connections.js';
 import { type ManagementApi, path } from '../api/management-api.js';
 import { statisticsModeOf } from '../api/overview.js';
@@ -6,6 +5,7 @@ import { asRecord, expectObject, rateOf, streamItems } from '../api/shapes.js';
 import type { Exchange } from '../api/topology.js';
 import { asUnknown } from '../errors.js';
 import { clientText, groupClients } from '../status/clients.js';
+import { commandToType, lines } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import {
   formatNumber,

@@ -1,4 +1,4 @@
-import { commandToType, usesContainers } from '../advice.js';
+import { commandToType, usesContainers } from '../text/advice.js';
 import { compareVersions } from '../versions/capabilities.js';
 import { type HealthFinding, type Outcome, outcome, subjectsNamed } from './finding.js';
 import type { Snapshot } from './snapshot.js';

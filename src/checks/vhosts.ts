@@ -1,7 +1,7 @@
-import { commandToType, lines } from '../advice.js';
 import { path } from '../api/management-api.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { CheckFailed } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 import { type HealthFinding, joinNames, mergeOutcomes, type Outcome, subjectsNamed } from './finding.js';
 import { eachNode, failedServerCheck, firstNode, type NamedNode } from './node-queries.js';
 import { askedDirectly, rowOf, type Snapshot } from './snapshot.js';

@@ -1,4 +1,3 @@
-import { commandOnMachine, commandToType } from '../advice.js';
 import { type ClusterNode, listNodes } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import { hasBooted } from '../cluster/booted.js';
@@ -7,6 +6,7 @@ import { type RunOptions, replacedNode } from '../cluster/runs/run-options.js';
 import { requireEpmd, ToolCannotConnect } from '../cluster/tool-connection.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../errors.js';
 import { type BrokerProbe, isDown } from '../machines/broker/broker-service.js';
+import { commandOnMachine, commandToType } from '../text/advice.js';
 import { askNodeTool, askNodeToolOrThrow, type NamedNode } from './node-queries.js';
 
 /** A node as seen by a peer or by itself. */

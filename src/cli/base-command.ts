@@ -1,10 +1,10 @@
 import { Command, type Config } from '@oclif/core';
-import { setAdviceRoute } from '../advice.js';
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { CliError, Interrupted } from '../errors.js';
 import type { PassThroughResult, Result } from '../format/result.js';
-import { hideSecrets } from '../hide-secrets.js';
+import { setAdviceRoute } from '../text/advice.js';
+import { hideSecrets } from '../text/hide-secrets.js';
 import type { Arguments, Banner, CommandClass, CommandInstance, CommandSpec, Flags, Needs } from './command.js';
 import { usesPattern } from './command-syntax.js';
 import { adviceRoute, connect } from './connect.js';

@@ -1,5 +1,5 @@
 import type { Config } from '@oclif/core';
-import { commandToType } from '../advice.js';
+import { commandToType } from '../text/advice.js';
 import { type CommandLine, splitCommandLine, valueOptionsOf } from './bridge.js';
 import type { CommandClass } from './command.js';
 import { type Tool, tools } from './program.js';

@@ -1,4 +1,3 @@
-import type { AdviceRoute } from '../advice.js';
 import { onAbort } from '../async/on-abort.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
@@ -8,6 +7,7 @@ import { type Environment, readVariable, type SettingsFlags } from '../config/fl
 import { findLocalBroker } from '../config/local-broker.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
+import type { AdviceRoute } from '../text/advice.js';
 import type { CommandClass } from './command.js';
 import type { GlobalFlags } from './flags/global.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';

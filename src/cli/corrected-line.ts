@@ -1,7 +1,7 @@
-import { commandHere } from '../advice.js';
 import type { CliError } from '../errors.js';
-import { hideInUri } from '../hide-secrets.js';
 import { redactedLine } from '../ssh/redact.js';
+import { commandHere } from '../text/advice.js';
+import { hideInUri } from '../text/hide-secrets.js';
 import { forOclif, unescapeValue } from './bridge.js';
 import type { CommandClass } from './command.js';
 import { allFlags, takesSecret } from './command-syntax.js';

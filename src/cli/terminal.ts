@@ -4,8 +4,8 @@ import { isToolNotice } from '../cluster/tool-notice.js';
 import { DataError, Interrupted, UsageError } from '../errors.js';
 import type { OutStream } from '../format/outlet.js';
 import { folded } from '../format/prose.js';
-import { hideSecrets } from '../hide-secrets.js';
-import { decodeLines } from '../text-lines.js';
+import { hideSecrets } from '../text/hide-secrets.js';
+import { decodeLines } from '../text/text-lines.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { CliProcess, Screen } from './process.js';
 

@@ -1,6 +1,6 @@
-import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
-import { editDistance, nearest } from '../nearest.js';
+import { commandToType } from '../text/advice.js';
+import { editDistance, nearest } from '../text/nearest.js';
 import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.js';
 import { translateSynonym } from './command-synonyms.js';
 import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js';

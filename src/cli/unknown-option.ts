@@ -1,6 +1,6 @@
-import { commandToType } from '../advice.js';
 import { UsageError } from '../errors.js';
-import { editDistance, nearest } from '../nearest.js';
+import { commandToType } from '../text/advice.js';
+import { editDistance, nearest } from '../text/nearest.js';
 import { isGlobalOption, splitCommandLine } from './bridge.js';
 import type { CommandClass } from './command.js';
 import { translateSynonym } from './command-synonyms.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { closeClientConnection, listClientConnections } from '../api/connections.js';
 import { ApiUnavailable } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
@@ -6,6 +5,7 @@ import { listedVersion, listNodes } from '../api/nodes.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
 import { type Clock, systemClock } from '../async/clock.js';
 import { CheckFailed, DataError, NotPermitted, TimedOut, Unavailable } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Cluster, Node } from './cluster.js';
 

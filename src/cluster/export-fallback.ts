@@ -1,5 +1,4 @@
 import { buffer } from 'node:stream/consumers';
-import { commandToType } from '../advice.js';
 import { completeExport } from '../api/complete-export.js';
 import { type Fields, rewriteList } from '../api/definitions.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
@@ -7,6 +6,7 @@ import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { QueueUnlisted } from '../api/unlisted-queues.js';
 import { CheckFailed, CliError, Interrupted, NotFound, Unavailable } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Node } from './cluster.js';
 import { isServerError } from './fallback.js';

@@ -1,8 +1,8 @@
-import { commandToType } from '../advice.js';
 import { LoginRefused } from '../api/errors.js';
 import { getCurrentUser } from '../api/users.js';
 import type { NodeSettings, Settings } from '../config/settings.js';
 import { NotPermitted } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 import type { Cluster } from './cluster.js';
 
 /** Called after the command. Returns advice on how to log in from now on; empty if the login is unaffected. */

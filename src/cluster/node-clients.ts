@@ -1,4 +1,3 @@
-import { noteContainer } from '../advice.js';
 import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
@@ -9,6 +8,7 @@ import { containerOf } from '../machines/containers/engines.js';
 import { containerText } from '../ssh/container.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 import { isWindows } from '../system/platform.js';
+import { noteContainer } from '../text/advice.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
 

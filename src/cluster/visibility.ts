@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { isFound } from '../api/refusals.js';
@@ -6,6 +5,7 @@ import { getExchange } from '../api/topology.js';
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import { listVhosts } from '../api/vhosts.js';
 import { NotPermitted } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 
 /**
  * True if HTTP lists everything for the user. Other users silently see only their own objects or those in their virtual

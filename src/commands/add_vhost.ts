@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { deletePermission } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
@@ -12,6 +11,7 @@ import { ifNotExists } from '../cli/flags/scripts.js';
 import { withPartialProgress } from '../cli/support/explain-errors.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class AddVhost extends BaseCommand<typeof AddVhost> {

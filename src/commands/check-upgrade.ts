@@ -3,7 +3,7 @@ import { parsedOption } from '../cli/flags/input.js';
 import { someOf } from '../cli/flags/queues.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { plainVersion } from '../quantities.js';
+import { plainVersion } from '../text/quantities.js';
 
 export default class CheckUpgrade extends BaseCommand<typeof CheckUpgrade> {
   static override readonly section = 'whole_cluster';

@@ -1,5 +1,4 @@
 import { unescape as percentDecode } from 'node:querystring';
-import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, parsedOption, text } from '../cli/flags/input.js';
 import {
@@ -17,6 +16,7 @@ import { declareLink } from '../cli/support/links.js';
 import { CliError, NotFound, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import { commandToType } from '../text/advice.js';
 
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override readonly section = 'parameters';

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { duration, flag, oneOf, option, text } from '../cli/flags/input.js';
 import {
@@ -15,6 +14,7 @@ import { checkNewName, count } from '../cli/flags/topology.js';
 import { declareLink, updateUpstream } from '../cli/support/links.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { commandToType } from '../text/advice.js';
 
 export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream> {
   static override readonly section = 'parameters';

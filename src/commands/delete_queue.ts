@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
 import { hasLineBreak, mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
@@ -15,6 +14,7 @@ import { CheckFailed, DataError, NotFound, NotOverHttp, UsageError } from '../er
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
 import { countQuestion } from '../queues/message-counts.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {

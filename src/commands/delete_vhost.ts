@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { ApiRefused } from '../api/errors.js';
 import { listNodes } from '../api/nodes.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
@@ -14,6 +13,7 @@ import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { nothing, type Result } from '../format/result.js';
 import { messagesText } from '../queues/message-counts.js';
+import { commandToType } from '../text/advice.js';
 
 export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override readonly section = 'virtual_hosts';

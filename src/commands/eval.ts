@@ -3,7 +3,7 @@ import { requestedFormatter } from '../cli/flags/global.js';
 import { optional, text, words } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { readText } from '../text-lines.js';
+import { readText } from '../text/text-lines.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class Eval extends NodeToolCommand<typeof Eval> {

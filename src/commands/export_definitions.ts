@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { commandToType } from '../advice.js';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
@@ -9,7 +8,8 @@ import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/
 import type { Transformation } from '../definitions/transform.js';
 import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import { plainVersion } from '../quantities.js';
+import { commandToType } from '../text/advice.js';
+import { plainVersion } from '../text/quantities.js';
 
 const transformations: readonly Transformation[] = [
   'convert_to_quorum_queues',

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
 import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
@@ -9,6 +8,7 @@ import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { counted } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import { commandToType } from '../text/advice.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';

@@ -26,7 +26,7 @@ import {
 } from '../config/health-thresholds.js';
 import { CliError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { likelyMeaning } from '../quantities.js';
+import { likelyMeaning } from '../text/quantities.js';
 
 /** The options for named queues and repeated checks. */
 const monitorFlags = {

@@ -18,7 +18,7 @@ import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { withQuorumQueueHint } from '../queues/mirroring.js';
-import { EncodingError } from '../text-input.js';
+import { EncodingError } from '../text/text-input.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class ImportDefinitions extends BaseCommand<typeof ImportDefinitions> {

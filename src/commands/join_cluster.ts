@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { getOverview } from '../api/overview.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text } from '../cli/flags/input.js';
@@ -10,6 +9,7 @@ import { findRealName } from '../cluster/real-name.js';
 import { headOf, hostOf, isLoopback } from '../config/addresses.js';
 import { asUnknown, CliError, DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class JoinCluster extends BaseCommand<typeof JoinCluster> {

@@ -1,5 +1,4 @@
 import { open } from 'node:fs/promises';
-import { commandInSh, commandToType } from '../advice.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, optional, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
 import { amqpUrl } from '../cli/flags/queues.js';
@@ -10,6 +9,7 @@ import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
 import { readingFile } from '../system/file-error.js';
 import { isWindows } from '../system/platform.js';
+import { commandInSh, commandToType } from '../text/advice.js';
 
 export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   static override readonly section = 'queues_and_messages';

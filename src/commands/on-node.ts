@@ -1,10 +1,10 @@
-import { commandToType } from '../advice.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/flags/input.js';
 import { onManyNodes } from '../cli/many-nodes.js';
 import { passThroughTool } from '../cli/node-tool.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { commandToType } from '../text/advice.js';
 
 const tools = [
   'rabbitmqctl',

@@ -3,7 +3,7 @@ import { createCommandTable } from '../cli/command-table.js';
 import { oneOf, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
-import { nearest } from '../nearest.js';
+import { nearest } from '../text/nearest.js';
 
 export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
   static override readonly section = 'help';

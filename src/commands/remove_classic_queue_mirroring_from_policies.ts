@@ -1,8 +1,8 @@
-import { commandToType } from '../advice.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { listMirroringPolicies, stopMirroring } from '../queues/mirroring.js';
+import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<

@@ -12,9 +12,9 @@ import { packageChoices, upgradeKindOf } from '../operations/rolling-upgrade/opt
 import { allAtOnceSpec } from '../operations/upgrade-all-at-once/spec.js';
 import { upgradeViaSpec } from '../operations/upgrade-via/spec.js';
 import { currentUpgradeKind, upgradeSpecs } from '../operations/upgrade-via/upgrade-specs.js';
-import { plainVersion } from '../quantities.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
 import { operation } from '../runs/runner/dispatch.js';
+import { plainVersion } from '../text/quantities.js';
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';

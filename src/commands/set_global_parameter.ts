@@ -4,7 +4,7 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
 import { hideInToolOutput, parseParameterValue } from '../cli/support/links.js';
 import { nothing, type Result } from '../format/result.js';
-import { hideInJson } from '../hide-secrets.js';
+import { hideInJson } from '../text/hide-secrets.js';
 
 export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
   static override readonly section = 'parameters';

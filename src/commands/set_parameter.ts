@@ -9,8 +9,8 @@ import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { toolNotice } from '../cluster/tool-notice.js';
 import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import { hideInJson } from '../hide-secrets.js';
-import { readText } from '../text-lines.js';
+import { hideInJson } from '../text/hide-secrets.js';
+import { readText } from '../text/text-lines.js';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override readonly section = 'parameters';

@@ -11,7 +11,7 @@ import {
   throwBadArgument,
 } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
-import { parsePercentage, rounded } from '../quantities.js';
+import { parsePercentage, rounded } from '../text/quantities.js';
 
 export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof SetVmMemoryHighWatermark> {
   static override readonly section = 'configuration';

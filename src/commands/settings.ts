@@ -4,7 +4,7 @@ import type { PasswordSource, Setting, TokenSource } from '../config/layer.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import type { Settings as ResolvedSettings } from '../config/settings.js';
 import { type Result, value } from '../format/result.js';
-import { hideLogin } from '../hide-secrets.js';
+import { hideLogin } from '../text/hide-secrets.js';
 
 export default class Settings extends BaseCommand<typeof Settings> {
   static override readonly section = 'help';

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
-import { commandHere } from '../advice.js';
 import { DataError, type ErrorFacts } from '../errors.js';
 import { accountName } from '../system/account.js';
 import { programFile } from '../system/platform.js';
+import { commandHere } from '../text/advice.js';
 import type { PasswordSource, UsernameSource } from './layer.js';
 import type { LocalBroker } from './local-broker.js';
 

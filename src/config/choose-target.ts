@@ -1,5 +1,5 @@
 import { ConfigError, DataError } from '../errors.js';
-import { nearest, sortBySimilarity } from '../nearest.js';
+import { nearest, sortBySimilarity } from '../text/nearest.js';
 import {
   completeNodeName,
   hostOf,

@@ -1,10 +1,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, join, resolve, win32 } from 'node:path';
-import { commandHere } from '../advice.js';
 import { ConfigError } from '../errors.js';
 import { homeDirectory } from '../system/account.js';
 import { isOutsideProfile, isWindows, isWindowsNull, nullDevice, windowsFolder } from '../system/platform.js';
-import { decodeConfig } from '../text-lines.js';
+import { commandHere } from '../text/advice.js';
+import { decodeConfig } from '../text/text-lines.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import { emptyLayer, type Layer } from './layer.js';
 import { expandHome, readFileOrPipe, unreadable } from './user-files.js';

@@ -1,5 +1,5 @@
 import { tlsVersions } from '../api/api-settings.js';
-import { nearest } from '../nearest.js';
+import { nearest } from '../text/nearest.js';
 import { isFullName, passwordIn, splitUrl } from './addresses.js';
 import type { ClusterEntry, Config } from './config-file.js';
 import {

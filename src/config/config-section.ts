@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { ConfigError } from '../errors.js';
-import { nearest } from '../nearest.js';
-import { parseDuration } from '../quantities.js';
 import { isWindowsNull, nullDevice } from '../system/platform.js';
+import { nearest } from '../text/nearest.js';
+import { parseDuration } from '../text/quantities.js';
 import type { OAuthClient, PasswordSource, SecretSource, TokenSource, UsernameSource } from './layer.js';
 import { isTable, type Table } from './toml.js';
 import { expandHome } from './user-files.js';

@@ -1,7 +1,7 @@
 import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
 import { ConfigError, UsageError } from '../errors.js';
-import { parseDuration } from '../quantities.js';
-import { variableText } from '../text-lines.js';
+import { parseDuration } from '../text/quantities.js';
+import { variableText } from '../text/text-lines.js';
 import { isLoopback, parseSshTarget, passwordIn, splitUrl, suggestUrl } from './addresses.js';
 import {
   type Layer,

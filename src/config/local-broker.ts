@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { decodeAsciiFormat } from '../text-lines.js';
+import { decodeAsciiFormat } from '../text/text-lines.js';
 import { type Environment, readVariable } from './flags-and-env.js';
 
 /** The RabbitMQ installation on this machine, as its node tools see it. */

@@ -1,6 +1,6 @@
 import { ConfigError, UsageError } from '../errors.js';
 import { isWindows } from '../system/platform.js';
-import { decodeFirstLine, secretVariableText } from '../text-lines.js';
+import { decodeFirstLine, secretVariableText } from '../text/text-lines.js';
 import type { Environment } from './flags-and-env.js';
 import type { PasswordSource, SecretSource, Setting, TokenSource, UsernameSource } from './layer.js';
 import type { ProcessContext } from './settings.js';

@@ -1,5 +1,5 @@
 import { ConfigError } from '../errors.js';
-import { hideInBrokenToml } from '../hide-secrets.js';
+import { hideInBrokenToml } from '../text/hide-secrets.js';
 
 export type Table = Readonly<Record<string, unknown>>;
 

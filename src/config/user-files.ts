@@ -2,8 +2,8 @@ import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { ConfigError, DataError } from '../errors.js';
 import { homeDirectory } from '../system/account.js';
 import { isWindows } from '../system/platform.js';
-import type { TextSource } from '../text-input.js';
-import { maxTextBytes, readBytes } from '../text-lines.js';
+import type { TextSource } from '../text/text-input.js';
+import { maxTextBytes, readBytes } from '../text/text-lines.js';
 
 /** Reads a file or pipe that a setting names. Throws `node:fs` errors, or DataError if it is too large. */
 export async function readFileOrPipe(file: string, source: TextSource): Promise<Buffer> {

@@ -2,7 +2,7 @@ import { type ObjectKind, objectKinds } from '../api/definitions.js';
 import { parseJson, printJson } from '../api/json.js';
 import { visible } from '../format/visible.js';
 
-import { hideInJson } from '../hide-secrets.js';
+import { hideInJson } from '../text/hide-secrets.js';
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
 import { kindSpecs, vhostKinds } from './document.js';
 import { LazyList } from './lazy-list.js';

@@ -1,12 +1,12 @@
 // Reports what an import really did: the server stops at a refused object, and is silent about those that it skips.
 
-import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { isServerError } from '../cluster/fallback.js';
 import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
-import { andMore } from '../first-few.js';
 import { visible } from '../format/visible.js';
-import { hideInBrokerOutput } from '../hide-secrets.js';
+import { commandToType } from '../text/advice.js';
+import { andMore } from '../text/first-few.js';
+import { hideInBrokerOutput } from '../text/hide-secrets.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { objectText } from './differences.js';
 import { findObstacles, obstacleText } from './import-obstacles.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import { type Fields, importDefinitions, rewriteList } from '../api/definitions.js';
 import type { ManagementApi, RequestOptions } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
@@ -12,7 +11,8 @@ import { listVhosts } from '../api/vhosts.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { asUnknown, CliError, DataError, NotPermitted } from '../errors.js';
 import { visible } from '../format/visible.js';
-import { utf8Chunks } from '../text-input.js';
+import { commandToType } from '../text/advice.js';
+import { utf8Chunks } from '../text/text-input.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { isOperatorPolicy, operatorPolicyOf } from './document.js';

@@ -1,6 +1,6 @@
 import { DataError } from '../errors.js';
 import { visible } from '../format/visible.js';
-import { mayHoldSecret } from '../hide-secrets.js';
+import { mayHoldSecret } from '../text/hide-secrets.js';
 
 /** Receives the members of the top-level object. A list arrives item by item. */
 export interface MemberListener {

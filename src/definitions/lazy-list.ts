@@ -1,7 +1,7 @@
 import { printJson } from '../api/json.js';
-import { andMore } from '../first-few.js';
 import type { Sink } from '../format/result.js';
 import { visibleJson } from '../format/visible.js';
+import { andMore } from '../text/first-few.js';
 
 /** A list that holds only numbers and makes each item when it is read, so that a million items need little memory. */
 export class LazyList<Item> implements Iterable<Item> {

@@ -3,7 +3,7 @@
 
 import { type Fields, rewriteList } from '../api/definitions.js';
 import { asRecord } from '../api/shapes.js';
-import { utf8Chunks } from '../text-input.js';
+import { utf8Chunks } from '../text/text-input.js';
 import type { DefinedObjects } from './defined-objects.js';
 import type { DefinitionsSource } from './read-definitions.js';
 

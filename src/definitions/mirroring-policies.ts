@@ -1,7 +1,6 @@
 // RabbitMQ 4 refuses ha-* keys. These keys also keep a policy away from quorum queues and streams, so removing only
 // them can give those queues a length limit or a TTL, which deletes messages.
 
-import { commandToType } from '../advice.js';
 import { consumerItems } from '../api/connections.js';
 import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
@@ -9,12 +8,13 @@ import { hasStatisticsDisabled } from '../api/overview.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { collectItems } from '../async/items.js';
-import { joinFirst } from '../first-few.js';
 import { patternMatches } from '../queues/policies.js';
 import { isKeptClassic, lackingFeature, reasonOfLease, reasonToStay } from '../queues/quorum/convert.js';
 import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.js';
 import { policyDefinitionOf, type VhostPolicies } from '../queues/rules/policy.js';
 import { hasFederationKey } from '../queues/rules/routes.js';
+import { commandToType } from '../text/advice.js';
+import { joinFirst } from '../text/first-few.js';
 import { hasFeature, lastWithMirrors } from '../versions/capabilities.js';
 import { hasKeys, withoutKeys } from './document.js';
 

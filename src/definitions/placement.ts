@@ -1,6 +1,6 @@
-import { commandToType } from '../advice.js';
 import { DataError, UsageError } from '../errors.js';
 import { visible } from '../format/visible.js';
+import { commandToType } from '../text/advice.js';
 import type { DefinedObjects } from './defined-objects.js';
 import type { DefinitionsFile } from './read-definitions.js';
 

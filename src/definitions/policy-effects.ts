@@ -3,9 +3,9 @@ import { listPolicies, type Policy } from '../api/policies.js';
 import { listQueues } from '../api/queues.js';
 import { exchangeItems } from '../api/topology.js';
 import { collectItems } from '../async/items.js';
-import { joinFirst } from '../first-few.js';
 import { counted } from '../format/prose.js';
 import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
+import { joinFirst } from '../text/first-few.js';
 import type { PolicyChange } from './policy-losses.js';
 
 /** What a change of policies does to some queues or exchanges. */

@@ -3,13 +3,13 @@ import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import { expectList } from '../api/shapes.js';
 import { asUnknown } from '../errors.js';
-import { andMore } from '../first-few.js';
 import { counted } from '../format/prose.js';
 import { duration } from '../format/time-text.js';
 import type { Settings } from '../queues/quorum/settings.js';
 import { policyDefinitionOf } from '../queues/rules/policy.js';
 import { lengthLimitsOf } from '../queues/rules/room.js';
 import { isServing } from '../queues/shards.js';
+import { andMore } from '../text/first-few.js';
 
 /** All policies of one kind in a virtual host. */
 export interface PolicyChange {

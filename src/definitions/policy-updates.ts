@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import type { Fields } from '../api/definitions.js';
 import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
@@ -8,7 +7,8 @@ import { getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { CheckFailed, DataError, NotFound } from '../errors.js';
 import { visible } from '../format/visible.js';
-import { nearest } from '../nearest.js';
+import { commandToType } from '../text/advice.js';
+import { nearest } from '../text/nearest.js';
 import { findRefusals } from '../versions/refusals/refusals.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';

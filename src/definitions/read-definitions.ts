@@ -9,7 +9,7 @@ import { asRecord } from '../api/shapes.js';
 import { CliError, DataError } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { fileError, readingFile } from '../system/file-error.js';
-import { decodeChunks } from '../text-input.js';
+import { decodeChunks } from '../text/text-input.js';
 import { DefinedObjects } from './defined-objects.js';
 import { kindSpecs, vhostKinds } from './document.js';
 import { JsonScanner, JsonSyntaxError } from './json-scanner.js';

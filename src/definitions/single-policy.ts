@@ -1,12 +1,12 @@
 // What the commands that set or clear one policy say beyond rabbitmqctl. All of it goes to stderr.
 
-import { commandToType } from '../advice.js';
 import { printJson } from '../api/json.js';
 import { listPolicies, type PolicyDefinition, type PolicyKind } from '../api/policies.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { commandToType } from '../text/advice.js';
 import { type Effect, findEffects, losesKeys, subjectOf } from './policy-effects.js';
 import { describeLosses, findLosses, type PolicyChange } from './policy-losses.js';
 

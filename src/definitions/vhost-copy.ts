@@ -1,11 +1,12 @@
 // What an operator must know before the export of one virtual host goes into another one.
-import { commandToType } from '../advice.js';
+
 import { type Fields, rewriteList } from '../api/definitions.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
 import { listVhosts } from '../api/vhosts.js';
 import { visible } from '../format/visible.js';
-import { utf8Chunks } from '../text-input.js';
+import { commandToType } from '../text/advice.js';
+import { utf8Chunks } from '../text/text-input.js';
 import { kindSpecs } from './document.js';
 import type { DefinitionsFile, DefinitionsSource } from './read-definitions.js';
 

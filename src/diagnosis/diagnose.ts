@@ -1,8 +1,8 @@
-import { lines } from '../advice.js';
 import { isStrayId } from '../checks/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
+import { lines } from '../text/advice.js';
 import * as down from './down-texts.js';
 import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.js';
 import { givenUpBy, isGivenUp } from './given-up.js';

@@ -1,9 +1,9 @@
 // The problem, the evidence and the advice for a node that is stopped, waits, or fails to boot.
 
-import { commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
 import type { DeadContainer } from '../checks/container.js';
 import { goneForGoodAdvice } from '../checks/lost-majority.js';
 import type { StaleName } from '../checks/own-name.js';
+import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
 import type { MachineFacts, NodeFacts } from './facts.js';
 import type { Incident } from './incident.js';
 import { and, type Names, networkAdvice, subject } from './phrases.js';

@@ -1,5 +1,5 @@
-import { lines } from '../advice.js';
 import type { Finding } from '../checks/finding.js';
+import { lines } from '../text/advice.js';
 
 /** docs/incidents.md has a section for each. */
 export type Cause =

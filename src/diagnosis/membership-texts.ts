@@ -1,9 +1,9 @@
 // The problem, the evidence and the advice for a node whose data, name or members are not those of its cluster.
 
-import { commandOnMachine, commandToType, containerOfNode, lines } from '../advice.js';
 import { strayAdvice, strayMessage } from '../checks/cluster-id.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
+import { commandOnMachine, commandToType, containerOfNode, lines } from '../text/advice.js';
 import { type MachineFacts, type NodeFacts, runs } from './facts.js';
 import type { Incident } from './incident.js';
 import { and, type Names, subject } from './phrases.js';

@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a node that is paused, cut off or partitioned.
 
-import { commandToType, containerOfNode, lines, startAdvice } from '../advice.js';
+import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
 import { type NodeFacts, usesKhepri } from './facts.js';
 import type { Incident } from './incident.js';
 import { and, type Names, networkAdvice, subject } from './phrases.js';

@@ -1,4 +1,4 @@
-import { commandToType } from '../advice.js';
+import { commandToType } from '../text/advice.js';
 
 export type Names = readonly string[];
 

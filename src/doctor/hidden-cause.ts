@@ -1,4 +1,3 @@
-import { commandToType, containerOfNode, lines } from '../advice.js';
 import type { InspectedNode } from '../checks/connectivity.js';
 import { areUsedUp, describeUsedUp } from '../checks/descriptors.js';
 import { type DoctorItem, failure, warning } from '../checks/doctor-item.js';
@@ -8,6 +7,7 @@ import { isRunningViaTool } from '../cluster/discovery.js';
 import { ToolCannotConnect } from '../cluster/tool-connection.js';
 import { askHttp } from '../diagnosis/collect-facts.js';
 import { asUnknown } from '../errors.js';
+import { commandToType, containerOfNode, lines } from '../text/advice.js';
 
 /**
  * Finds a fault of which the other checks see only symptoms, or nothing: no file descriptors, a host name with a stale

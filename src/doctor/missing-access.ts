@@ -1,5 +1,5 @@
-import { commandToType, lines } from '../advice.js';
 import type { Refusal } from '../checks/applications/refusal.js';
+import { commandToType, lines } from '../text/advice.js';
 
 /**
  * Returns the remedy for a client that lacks a password, a permission, a queue or an exchange. A run does not advise

@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import { listVhosts } from '../api/vhosts.js';
 import { listLogFiles, readClientLog } from '../checks/applications/read-refusals.js';
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
@@ -7,6 +6,7 @@ import { type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor
 import { askEach } from '../checks/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 import { judgeDisconnects } from './lost-connections.js';
 import { missingAccessAdvice } from './missing-access.js';
 import { judgeTimeouts } from './slow-consumers.js';

@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
 import { describeLogs } from '../checks/disk-use.js';
@@ -26,7 +25,8 @@ import { type Paint, painter, type StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
-import { hideInReport } from '../hide-secrets.js';
+import { commandToType, lines } from '../text/advice.js';
+import { hideInReport } from '../text/hide-secrets.js';
 import { checkAlarmThreshold, checkBroker } from './broker-branch.js';
 import { findHiddenCause } from './hidden-cause.js';
 import { withHiddenCause, withIncident, withoutCookieCopy, withReplicas } from './incident-branch.js';

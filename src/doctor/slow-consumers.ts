@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listQueues, type Queue } from '../api/queues.js';
 import type { ConsumerTimeout } from '../checks/applications/consumer-timeouts.js';
@@ -7,8 +6,9 @@ import { putSetting } from '../checks/applications/refusal-advice.js';
 import { type DoctorItem, warning } from '../checks/doctor-item.js';
 import { formatNumber, queueName } from '../checks/finding.js';
 import { asUnknown } from '../errors.js';
-import { andMore } from '../first-few.js';
 import { exactPatterns } from '../queues/quorum/policies.js';
+import { commandToType, lines } from '../text/advice.js';
+import { andMore } from '../text/first-few.js';
 
 /** Reports the consumer timeouts of the last hour. Without `api`, it cannot advise a policy. */
 export async function judgeTimeouts(

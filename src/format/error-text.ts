@@ -1,5 +1,5 @@
 import { CliError } from '../errors.js';
-import { hideInReport } from '../hide-secrets.js';
+import { hideInReport } from '../text/hide-secrets.js';
 import { type Paint, painter } from './colours.js';
 import type { Properties } from './erlang/term.js';
 import { jsonText } from './json-value.js';

@@ -1,5 +1,5 @@
 import { Defect, UsageError } from '../errors.js';
-import { nearest } from '../nearest.js';
+import { nearest } from '../text/nearest.js';
 import type { Paint } from './colours.js';
 import type { Term } from './erlang/term.js';
 import type { Row, Rows } from './result.js';

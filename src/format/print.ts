@@ -1,4 +1,4 @@
-import { hideSecrets } from '../hide-secrets.js';
+import { hideSecrets } from '../text/hide-secrets.js';
 import { painter, type StreamColours } from './colours.js';
 import type { Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';

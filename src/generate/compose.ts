@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { commandForConfig, commandHere } from '../advice.js';
 import type { DefinedObjects } from '../definitions/defined-objects.js';
 import { hashPassword } from '../definitions/password-hash.js';
 import { DataError, FileError, UsageError } from '../errors.js';
@@ -9,6 +8,7 @@ import { type Result, value } from '../format/result.js';
 import { versionInTag, versionVariable } from '../machines/packages/image-tag.js';
 import { writingFile } from '../system/file-error.js';
 import { makePrivateDirectory } from '../system/make-folder.js';
+import { commandForConfig, commandHere } from '../text/advice.js';
 import { fileResult, formatEndpoint } from './file-text.js';
 import {
   bootDefinitions,

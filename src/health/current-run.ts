@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { asRecord } from '../api/shapes.js';
 import type { HealthFinding } from '../checks/finding.js';
@@ -21,6 +20,7 @@ import {
 import { storedMigration } from '../cluster/runs/migration-objects.js';
 import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
 import { CliError, DataError, Interrupted, NotPermitted } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 
 /** What the cluster has stored about runs, or why that is unknown. */
 export type Runs =

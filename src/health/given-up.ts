@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../advice.js';
 import type { HealthFinding } from '../checks/finding.js';
 import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
 import { type GivenUp, readGivenUp } from '../cluster/runs/given-up.js';
@@ -8,6 +7,7 @@ import { givenUpBy, mayHaveOldData } from '../diagnosis/given-up.js';
 import { explanation } from '../diagnosis/incident.js';
 import { givenUp } from '../diagnosis/majority-texts.js';
 import { asUnknown } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 import { type RunUnderWay, runLines } from './current-run.js';
 
 /** Asks one node of each member list, because the nodes that were given up may run again and lack the record. */

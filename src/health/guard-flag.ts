@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import type { FeatureFlag } from '../api/feature-flags.js';
 import { listNodes } from '../api/nodes.js';
 import { messageOf } from '../checks/finding.js';
@@ -16,6 +15,7 @@ import { mayServeMqtt, retainedLoss } from '../checks/preflight/khepri.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { CheckFailed, type CliError } from '../errors.js';
+import { commandToType } from '../text/advice.js';
 
 interface Caller {
   readonly cluster: Cluster;

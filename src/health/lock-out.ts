@@ -1,10 +1,10 @@
-import { commandToType, lines } from '../advice.js';
 import { listVhostLimits } from '../api/limits.js';
 import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../checks/finding.js';
 import { firstNode } from '../checks/node-queries.js';
 import type { Snapshot } from '../checks/snapshot.js';
 import { commandsWithoutLock } from '../cluster/runs/migration-objects.js';
 import { replacesQueues } from '../cluster/runs/run-kind.js';
+import { commandToType, lines } from '../text/advice.js';
 import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.js';
 
 /** Finds clients that a dead or paused run keeps out. `others` has the results of the checks of alarms and maintenance. */

@@ -1,4 +1,3 @@
-import { commandToType } from '../advice.js';
 import type { Clock } from '../async/clock.js';
 import { type Level, levels, outcome } from '../checks/finding.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -8,6 +7,7 @@ import { clockTime } from '../format/time-text.js';
 import { visibleLines } from '../format/visible.js';
 import { localHost } from '../ssh/local.js';
 import { shellArgv } from '../system/platform.js';
+import { commandToType } from '../text/advice.js';
 import { recordLine, type WatchRecord } from '../watch/record.js';
 import { Recording } from '../watch/recording.js';
 import { Sampler } from '../watch/sampler.js';

@@ -1,4 +1,3 @@
-import { lines } from '../advice.js';
 import type { CheckName, HealthFinding } from '../checks/finding.js';
 import { answering, type Snapshot } from '../checks/snapshot.js';
 import { asUnknown } from '../errors.js';
@@ -11,6 +10,7 @@ import {
   rankClients,
   topClientsText,
 } from '../status/clients.js';
+import { lines } from '../text/advice.js';
 import { readLogEnd } from './log-end.js';
 
 type Ranking = readonly [lead: string, amountOf: (client: Client) => number | undefined];

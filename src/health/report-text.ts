@@ -1,4 +1,3 @@
-import { migrationAdvice } from '../advice.js';
 import {
   type Grouped,
   groupByMessage,
@@ -11,6 +10,7 @@ import {
 import { type Paint, painter } from '../format/colours.js';
 import { counted, paragraph, shorten } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
+import { migrationAdvice } from '../text/advice.js';
 import { runLines } from './current-run.js';
 import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 

@@ -11,7 +11,7 @@ import {
 } from '../checks/finding.js';
 import { noteNames } from '../checks/policy-ties.js';
 import { type AnsweringNode, noView } from '../checks/snapshot.js';
-import { hideInReport } from '../hide-secrets.js';
+import { hideInReport } from '../text/hide-secrets.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
 import type { RunUnderWay } from './current-run.js';
 

@@ -1,9 +1,9 @@
-import { lines } from '../advice.js';
 import type { HealthFinding } from '../checks/finding.js';
 import { answering, type Snapshot } from '../checks/snapshot.js';
 import { asUnknown } from '../errors.js';
 import { shorten } from '../format/prose.js';
-import { hideSecrets } from '../hide-secrets.js';
+import { lines } from '../text/advice.js';
+import { hideSecrets } from '../text/hide-secrets.js';
 import { readLogEnd } from './log-end.js';
 
 /** Adds the last logged failure of each shovel. One that keeps trying reports only `starting`, without a reason. */

@@ -5,7 +5,7 @@ import { errorFields, errorText, exitCodeOf } from '../format/error-text.js';
 import { mapConcurrently } from '../format/per-node.js';
 import type { PassThroughResult, PerNode, Result, Sink } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
-import { hideInReport } from '../hide-secrets.js';
+import { hideInReport } from '../text/hide-secrets.js';
 import { type Reader, readResult } from './read-result.js';
 import { type Answer, convert, type Reading, type Shape } from './shapes/shape.js';
 import { type Data, type DataObject, isList, isObject, toData } from './shapes/terms.js';

@@ -1,8 +1,8 @@
-import { commandToType, migrationAdvice } from '../advice.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import type { Cluster, NodeVersion } from '../cluster/cluster.js';
 import { warnIfFiltered } from '../cluster/visibility.js';
 import { CheckFailed, DataError } from '../errors.js';
+import { commandToType, migrationAdvice } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export interface MirroringContext {

@@ -1,9 +1,9 @@
-import { commandToType } from '../advice.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { listQueueRecords, type Queue } from '../api/queues.js';
 import { readMemberStates } from '../cluster/member-states.js';
 import { asUnknown } from '../errors.js';
 import { counted } from '../format/prose.js';
+import { commandToType } from '../text/advice.js';
 
 /**
  * Warns before a deletion that a node would miss. Its replica keeps the name and the longer log, so it can win the

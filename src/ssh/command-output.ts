@@ -1,6 +1,6 @@
 import { type Readable, Transform, type TransformCallback } from 'node:stream';
 import { Unavailable } from '../errors.js';
-import { hideSecrets } from '../hide-secrets.js';
+import { hideSecrets } from '../text/hide-secrets.js';
 import { MarkedOutput, markedArgv, newMark, type ProcessIds } from './marks.js';
 import { isWindowsRefusal, windowsBrokerHint } from './windows.js';
 

@@ -1,5 +1,5 @@
-import { commandHere } from '../advice.js';
 import { CliError, ConfigError, type ErrorFacts, Interrupted, NotPermitted, Unavailable } from '../errors.js';
+import { commandHere } from '../text/advice.js';
 import type { ResolvedHost } from './ssh-config.js';
 
 /** The server and ssh2 share no algorithm. The system's ssh supports more and may succeed. */

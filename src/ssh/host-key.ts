@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFile, chmod, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { commandHere } from '../advice.js';
 import { type CliError, ConfigError, NotPermitted, WrongHostKey } from '../errors.js';
 import { makePrivateDirectory } from '../system/make-folder.js';
 import { isWindows } from '../system/platform.js';
+import { commandHere } from '../text/advice.js';
 import {
   entriesFor,
   type HostKeyTrust,

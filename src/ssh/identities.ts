@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { decodeAsciiFormat } from '../text-lines.js';
+import { decodeAsciiFormat } from '../text/text-lines.js';
 import { type AgentKey, listAgentKeys, StringReader } from './agent-keys.js';
 import type { ResolvedHost } from './ssh-config.js';
 

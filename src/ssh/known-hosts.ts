@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { ConfigError } from '../errors.js';
-import { decodeAsciiFormat } from '../text-lines.js';
+import { decodeAsciiFormat } from '../text/text-lines.js';
 
 /** One usable line of a known_hosts file. */
 export interface KnownHost {

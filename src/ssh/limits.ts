@@ -1,6 +1,6 @@
-import { commandHere } from '../advice.js';
 import { onAbort } from '../async/on-abort.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { commandHere } from '../text/advice.js';
 import type { ExecOptions } from './host.js';
 
 /** The deadline and abort signal of one `Host.run` call. Every slow operation races against them. */

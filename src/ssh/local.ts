@@ -5,11 +5,11 @@ import type { Duplex } from 'node:stream';
 import { ConfigError, MissingNodeTool, Unavailable } from '../errors.js';
 import { isWindows, programFile } from '../system/platform.js';
 import type { Launch } from '../system/windows-program.js';
+import { commandTooLong } from '../text/quote.js';
 import { follow, type StartedProcess } from './follow.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { killArgv } from './kill.js';
 import { CommandLimits } from './limits.js';
-import { commandTooLong } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
 import { windowsBrokerHint } from './windows.js';
 

@@ -1,8 +1,8 @@
-import { commandHere } from '../advice.js';
 import { type CliError, NotPermitted, Unavailable, WrongHostKey } from '../errors.js';
+import { commandHere } from '../text/advice.js';
+import { quoteWords } from '../text/quote.js';
 import { specifyKeyHint } from './connect-failures.js';
 import type { SshSettings } from './host.js';
-import { quoteWords } from './quote.js';
 import { jumpHostOf } from './route.js';
 import { mayHaveRunHint } from './session.js';
 import { type ResolvedHost, sshArguments } from './ssh-config.js';

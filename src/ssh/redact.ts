@@ -1,4 +1,4 @@
-import { hideInArgument, isSecretKey } from '../hide-secrets.js';
+import { hideInArgument, isSecretKey } from '../text/hide-secrets.js';
 import { markScript } from './marks.js';
 
 /** Commands that take a key as an option's value, and these options. */

@@ -1,12 +1,12 @@
 import type { Duplex } from 'node:stream';
 import { Unavailable } from '../errors.js';
+import { commandLine } from '../text/quote.js';
 import { CommandOutputFilter } from './command-output.js';
 import { ChannelRefused, sessionRefused, tunnelRefused } from './connect-failures.js';
 import type { Connection } from './connection.js';
 import { follow, type StartedProcess } from './follow.js';
 import type { ExecOptions, Host, Output } from './host.js';
 import { CommandLimits, StartWatchdog, trySshHint } from './limits.js';
-import { commandLine } from './quote.js';
 import { commandName, redactedLine } from './redact.js';
 import { Semaphore } from './semaphore.js';
 import { adaptSession, mayHaveRunHint, resize, type Session } from './session.js';

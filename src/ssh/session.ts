@@ -1,10 +1,10 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { Unavailable } from '../errors.js';
+import { commandLine } from '../text/quote.js';
 import type { CommandOutputFilter } from './command-output.js';
 import type { StartedProcess } from './follow.js';
 import { killArgv } from './kill.js';
-import { commandLine } from './quote.js';
 import type { TerminalSize } from './terminal.js';
 
 /** The part of ssh2's channel that a command needs. */

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname as localHostname } from 'node:os';
 import { promisify } from 'node:util';
-import { commandHere } from '../advice.js';
 import { ConfigError, Interrupted } from '../errors.js';
 import { accountHome, accountId, accountName } from '../system/account.js';
 import { isWindows, programFile } from '../system/platform.js';
+import { commandHere } from '../text/advice.js';
 import type { SshSettings } from './host.js';
 import { windowsAgent, windowsKnownHosts, windowsPath, windowsPathStart } from './windows.js';
 

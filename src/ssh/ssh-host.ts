@@ -3,7 +3,7 @@ import { access, readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
 import { isWindows, programFile } from '../system/platform.js';
-import { decodeAsciiFormat } from '../text-lines.js';
+import { decodeAsciiFormat } from '../text/text-lines.js';
 import { listAgentKeys } from './agent-keys.js';
 import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.js';
 import type { ExecOptions, Host, Output, SshSettings } from './host.js';

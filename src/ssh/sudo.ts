@@ -1,8 +1,8 @@
-import { toCopy } from '../advice.js';
 import { type CliError, MissingProgram, NotPermitted } from '../errors.js';
+import { toCopy } from '../text/advice.js';
+import { quoteWord } from '../text/quote.js';
 import { type Container, containerText } from './container.js';
 import type { ExecOptions, Host, Output } from './host.js';
-import { quoteWord } from './quote.js';
 import { script } from './script.js';
 import { runPastSudo } from './sudo/run-past-sudo.js';
 

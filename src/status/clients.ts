@@ -9,7 +9,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import { getStatisticsMode } from '../api/overview.js';
 import { asRecord, messageRate, rateColumns, rateOf } from '../api/shapes.js';
 import { collectItems } from '../async/items.js';
-import { joinFirst } from '../first-few.js';
+import { joinFirst } from '../text/first-few.js';
 
 /** All connections that share a user, a host and a name. */
 export interface Client {

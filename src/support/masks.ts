@@ -1,4 +1,4 @@
-import { hideInJson, hideInLog, hideKnown, hideSecrets } from '../hide-secrets.js';
+import { hideInJson, hideInLog, hideKnown, hideSecrets } from '../text/hide-secrets.js';
 import type { BundleFile } from './node-files.js';
 
 export interface Masks {

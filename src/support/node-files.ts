@@ -6,12 +6,12 @@ import { asRecord } from '../api/shapes.js';
 import { askNodeToolOrThrow } from '../checks/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
-import { hideInErlangConfig, hideInSettings } from '../hide-secrets.js';
 import { readContainerLog, readPreviousLog } from '../machines/containers/container-log.js';
 import { readContainerState } from '../machines/containers/container-state.js';
 import { type Container, containerText } from '../ssh/container.js';
 import { script } from '../ssh/script.js';
 import { runAsOwner } from '../ssh/sudo.js';
+import { hideInErlangConfig, hideInSettings } from '../text/hide-secrets.js';
 import { hideInEnvFile } from './env-file.js';
 
 /** The most bytes of one node's log, and of any other file from its machine. */

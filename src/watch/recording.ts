@@ -3,10 +3,10 @@ import { type FileHandle, open, truncate } from 'node:fs/promises';
 import type { Clock } from '../async/clock.js';
 import { levels } from '../checks/finding.js';
 import { DataError } from '../errors.js';
-import { isJson } from '../hide-secrets.js';
 import { fileError } from '../system/file-error.js';
 import { isWindows } from '../system/platform.js';
-import { decodeLogLines, maxTextBytes } from '../text-lines.js';
+import { isJson } from '../text/hide-secrets.js';
+import { decodeLogLines, maxTextBytes } from '../text/text-lines.js';
 import { recordLine, type WatchRecord } from './record.js';
 
 /** An append-only file with one record per line. */

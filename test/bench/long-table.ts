@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { quoteWords } from '../../src/ssh/quote.js';
+import { quoteWords } from '../../src/text/quote.js';
 import type { Programs } from './programs.js';
 import type { Row } from './side-by-side.js';
 

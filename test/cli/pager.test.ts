@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isInteractiveShell } from '../../src/cli/pager.js';
-import { quoteWords } from '../../src/ssh/quote.js';
+import { quoteWords } from '../../src/text/quote.js';
 import { json, serve } from '../api/servers.js';
 import { Watched } from '../hosts/processes.js';
 import { programArgv } from '../program.js';

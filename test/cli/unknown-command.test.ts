@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { buildOnNodeArgv, mayBePluginCommand } from '../../src/cli/unknown-command.js';
-import { editDistance } from '../../src/nearest.js';
+import { editDistance } from '../../src/text/nearest.js';
 import { run, table } from './world.js';
 
 const asked = (line: string, env = {}) => {

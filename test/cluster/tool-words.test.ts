@@ -18,6 +18,6 @@ it('keeps a negative number as a separate word', () => {
 
 it('no source passes a virtual host to a tool as a word of its own', () => {
   expect(sourceFiles().filter((file) => /'(--vhost|-p)', vhost\b/.test(readFileSync(file, 'utf8')))).toEqual([
-    'src/advice.ts',
+    'src/text/advice.ts',
   ]);
 });

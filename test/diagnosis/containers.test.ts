@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { noteContainer } from '../../src/advice.js';
 import { diagnose } from '../../src/diagnosis/diagnose.js';
 import type { NodeFacts } from '../../src/diagnosis/facts.js';
 import { containerOf } from '../../src/machines/containers/engines.js';
 import type { Host } from '../../src/ssh/host.js';
+import { noteContainer } from '../../src/text/advice.js';
 
 const folder = join(import.meta.dirname, '../fixtures/incidents');
 

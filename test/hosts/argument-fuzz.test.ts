@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Host } from '../../src/ssh/host.js';
-import { quoteWords } from '../../src/ssh/quote.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { quoteWords } from '../../src/text/quote.js';
 import type { Lab } from '../lab/lab.js';
 import { withLab } from '../lab/with-lab.js';
 import { between, seeded } from '../properties.js';

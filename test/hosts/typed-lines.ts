@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { quoteWords } from '../../src/ssh/quote.js';
+import { quoteWords } from '../../src/text/quote.js';
 import { tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
 import { programArgv } from '../program.js';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DataError } from '../../src/errors.js';
-import { commandLine, quoteWords } from '../../src/ssh/quote.js';
+import { commandLine, quoteWords } from '../../src/text/quote.js';
 import { seeded } from '../properties.js';
 import { awkwardArguments } from './awkward.js';
 

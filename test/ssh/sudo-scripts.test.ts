@@ -6,10 +6,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { markedArgv } from '../../src/ssh/marks.js';
-import { commandLine } from '../../src/ssh/quote.js';
 import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo/functions.js';
 import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
 import { asRootArgv } from '../../src/ssh/sudo.js';
+import { commandLine } from '../../src/text/quote.js';
 
 it.each([
   ['silent modules', { sudo: 'session required pam_unix.so\n# session optional pam_echo.so' }, ''],

@@ -1,10 +1,10 @@
 import ts from 'typescript';
 import { describe, expect, it } from 'vitest';
-import { type AdviceOptions, commandToType } from '../../src/advice.js';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { allFlags } from '../../src/cli/command-syntax.js';
 import { requiresNodeName } from '../../src/cli/connect.js';
 import { parseInput } from '../../src/cli/parse.js';
+import { type AdviceOptions, commandToType } from '../../src/text/advice.js';
 import { commandLinesIn } from '../cli/example-words.js';
 import { type Advised, advisedCommands, placeOf, sample } from './advised-commands.js';
 import { commands, table } from './snapshot.js';
@@ -70,7 +70,7 @@ it('every advised command is built with commandToType', () => {
 });
 
 /** Files with shell scripts, or with text copied verbatim from the node tool. */
-const writtenByHand = /^src\/(advice|(cli|ssh)\/.*scripts|cli\/example|commands\/(add_user|completion))\.ts$/;
+const writtenByHand = /^src\/(text\/advice|(cli|ssh)\/.*scripts|cli\/example|commands\/(add_user|completion))\.ts$/;
 
 /** All strings of the file except shell scripts and the help examples, which have their own test. */
 function stringsOf(file: string): readonly { readonly place: string; readonly text: string }[] {

@@ -22,7 +22,7 @@ export interface Advised {
 export function advisedCommands(): readonly Advised[] {
   const ofFindings = declarationsOfFindings();
   return sourceFiles()
-    .filter((file) => file !== 'src/advice.ts' && parsed(file).text.includes('commandToType('))
+    .filter((file) => file !== 'src/text/advice.ts' && parsed(file).text.includes('commandToType('))
     .flatMap((file) =>
       parsed(file).statements.flatMap((statement) =>
         callsIn(statement).map((call) => {

@@ -8,7 +8,10 @@ const sources = importsOfSources();
 /** What rabbitctl knows about a cluster and its contents. */
 const model = ['definitions/', 'queues/', 'status/', 'cluster/', 'versions/'];
 
-const belowChecks = [...model, 'config/', 'api/', 'machines/', 'ssh/', 'errors.ts'];
+/** Code that runs programs on a machine may also quote their words. */
+const ssh = ['ssh/', 'text/quote.ts'];
+
+const belowChecks = [...model, 'config/', 'api/', 'machines/', ...ssh, 'errors.ts'];
 
 /** The pure files of `format` that folders use to write text for people. */
 const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
@@ -25,7 +28,7 @@ const belowRuns = [
   'system/file-error.ts',
   'async/items.ts',
   'system/make-folder.ts',
-  'nearest.ts',
+  'text/nearest.ts',
 ];
 
 /** The imports that each folder may have (ARCHITECTURE.md). Types and `import()` count too. */
@@ -48,7 +51,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'errors.ts',
     'system/file-error.ts',
     'async/items.ts',
-    'nearest.ts',
+    'text/nearest.ts',
   ],
   'cli/flags/settings.ts': ['api/json.ts'],
   'cli/support': ['api/', 'async/clock.ts'],
@@ -62,20 +65,20 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'errors.ts',
     'system/file-error.ts',
     'async/items.ts',
-    'nearest.ts',
+    'text/nearest.ts',
   ],
-  config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'system/make-folder.ts', 'nearest.ts'],
-  definitions: ['queues/', 'cluster/', 'machines/', 'ssh/', 'system/file-error.ts', 'nearest.ts', ...belowCluster],
-  queues: ['cluster/', 'nearest.ts', ...belowCluster],
+  config: ['api/', 'ssh/host.ts', 'ssh/terminal.ts', 'errors.ts', 'system/make-folder.ts', 'text/nearest.ts'],
+  definitions: ['queues/', 'cluster/', 'machines/', ...ssh, 'system/file-error.ts', 'text/nearest.ts', ...belowCluster],
+  queues: ['cluster/', 'text/nearest.ts', ...belowCluster],
   status: ['cluster/', ...belowCluster],
   'versions/khepri.ts': ['api/feature-flags.ts'],
-  'versions/refusals': ['api/', 'nearest.ts'],
-  cluster: ['config/', 'machines/', 'ssh/', 'async/clock.ts', ...belowCluster],
+  'versions/refusals': ['api/', 'text/nearest.ts'],
+  cluster: ['config/', 'machines/', ...ssh, 'async/clock.ts', ...belowCluster],
   amqp: [...model, 'api/', 'errors.ts', 'system/file-error.ts', 'async/clock.ts', 'format/prose.ts'],
   checks: [...belowChecks, 'async/items.ts', 'system/file-error.ts'],
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'system/file-error.ts'],
-  health: ['checks/', 'diagnosis/', 'watch/', 'async/clock.ts', ...belowChecks, ...text, 'nearest.ts'],
+  health: ['checks/', 'diagnosis/', 'watch/', 'async/clock.ts', ...belowChecks, ...text, 'text/nearest.ts'],
   doctor: ['checks/', 'diagnosis/', ...belowChecks, ...text],
   watch: ['checks/', ...model, 'config/', 'api/', ...text, 'async/clock.ts', 'errors.ts', 'system/file-error.ts'],
   generate: [
@@ -88,48 +91,50 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'system/file-error.ts',
     'system/make-folder.ts',
     'machines/packages/image-tag.ts',
-    'ssh/quote.ts',
+    'text/quote.ts',
   ],
   operations: ['runs/', ...belowRuns],
   runs: belowRuns,
-  api: ['errors.ts', 'async/items.ts', 'nearest.ts', 'async/clock.ts'],
+  api: ['errors.ts', 'async/items.ts', 'text/nearest.ts', 'async/clock.ts'],
   output: ['format/', 'api/json.ts', 'errors.ts'],
-  machines: ['ssh/', 'format/result.ts', 'errors.ts'],
+  machines: [...ssh, 'format/result.ts', 'errors.ts'],
   ssh: [
+    'text/quote.ts',
     'format/result.ts',
     'format/visible.ts',
     'errors.ts',
     'system/file-error.ts',
     'async/items.ts',
     'system/make-folder.ts',
-    'nearest.ts',
+    'text/nearest.ts',
   ],
-  format: ['errors.ts', 'system/file-error.ts', 'async/items.ts', 'nearest.ts'],
+  format: ['errors.ts', 'system/file-error.ts', 'async/items.ts', 'text/nearest.ts'],
   'system/file-error.ts': ['errors.ts'],
-  'text-input.ts': ['errors.ts'],
-  'text-lines.ts': ['errors.ts'],
+  'text/text-input.ts': ['errors.ts'],
+  'text/text-lines.ts': ['errors.ts'],
   'system/windows-program.ts': ['errors.ts'],
-  'advice.ts': ['ssh/quote.ts', 'ssh/container.ts'],
+  'text/advice.ts': ['text/quote.ts'],
+  'text/quote.ts': ['errors.ts'],
 };
 
-/** The files that every folder may import. advice.ts uses the quoting code of SSH. */
+/** The files that every folder may import. */
 const forAll = [
   'system/account.ts',
-  'advice.ts',
-  'first-few.ts',
-  'hide-secrets.ts',
+  'text/advice.ts',
+  'text/first-few.ts',
+  'text/hide-secrets.ts',
   'async/on-abort.ts',
   'system/platform.ts',
-  'quantities.ts',
+  'text/quantities.ts',
   'async/side-by-side.ts',
-  'text-input.ts',
-  'text-lines.ts',
+  'text/text-input.ts',
+  'text/text-lines.ts',
   'system/windows-program.ts',
   'system/windows-words.ts',
 ];
 
 /** The files of these folders need permission even to import each other. */
-const basics = ['async', 'system'];
+const basics = ['async', 'system', 'text'];
 
 /** These count as `src/cli`: they describe command classes, and the command line loads them on demand. */
 const partsOfCli = ['src/cli/help', 'src/cli/completion'];
@@ -171,6 +176,10 @@ it('folders import only the folders that they are allowed to', () => {
       .map((target) => `${file} → ${target}`);
   });
   expect(broken).toEqual([]);
+});
+
+it('only errors.ts lies outside the folders', () => {
+  expect([...sources.keys()].filter((file) => dirname(file) === 'src')).toEqual(['src/errors.ts']);
 });
 
 it('no command imports another', () => {
@@ -248,7 +257,7 @@ it('node tools are called through node.tool(), except for discovery and streamed
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);
 });
 
-/** Maps each folder to the other folders that it imports. The files directly in `src` are in no folder. */
+/** Maps each folder to the other folders that it imports. errors.ts is in no folder. */
 function folderGraph(folderOf: (file: string) => string): ReadonlyMap<string, readonly string[]> {
   const isInFolder = (file: string) => /^src\/[^/]+\//.test(file);
   const folders = new Map<string, readonly string[]>();

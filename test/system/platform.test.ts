@@ -2,7 +2,6 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { commandLine, optionToAdd } from '../../src/advice.js';
 import { withQuotingHint } from '../../src/cli/failure.js';
 import { invokedTool, typedWords } from '../../src/cli/program.js';
 import { batchLink } from '../../src/cli/support/batch-link.js';
@@ -20,6 +19,7 @@ import { needsOpenSshOnWindows } from '../../src/ssh/ssh-host.js';
 import { windowsPath } from '../../src/ssh/windows.js';
 import { isOutsideProfile, isWindows, programFile, skipCurrentDirectory } from '../../src/system/platform.js';
 import { canStartOnWindows, windowsLaunch } from '../../src/system/windows-program.js';
+import { commandLine, optionToAdd } from '../../src/text/advice.js';
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-platform-'));
 afterAll(() => rmSync(place, { recursive: true }));

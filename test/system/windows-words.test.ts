@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { commandToWrite } from '../../src/advice.js';
 import { changedJsonHint, unescapedWords, windowsLine } from '../../src/system/windows-words.js';
+import { commandToWrite } from '../../src/text/advice.js';
 import { seeded } from '../properties.js';
 
 /** Has no `*`, which PowerShell expands on Linux only. */

@@ -1,6 +1,6 @@
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../src/ssh/quote.js';
+import { quoteWords } from '../../src/text/quote.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { closedPort, startBalancer } from '../hosts/balancer.js';
 import { localEnvironment, Operator } from '../hosts/operator.js';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { type ConsumeMessage, connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../src/ssh/quote.js';
+import { quoteWords } from '../../src/text/quote.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { localEnvironment, Operator } from '../hosts/operator.js';
 import { outputOf } from '../hosts/states.js';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../src/ssh/quote.js';
+import { quoteWords } from '../../src/text/quote.js';
 import { localEnvironment } from '../hosts/operator.js';
 import { run, tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';

@@ -1,6 +1,6 @@
-import { commandToType, lines, settingCommands } from '../../advice.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import { changeQueueCommand, refusedArgument } from '../../queues/rules/arguments.js';
+import { commandToType, lines, settingCommands } from '../../text/advice.js';
 import type { Refusal } from './refusal.js';
 
 /** Returns the known remedies for the first refusals. `vhosts` are those that exist, if known. */

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
-import { andMore } from '../../first-few.js';
-import { hideSecrets } from '../../hide-secrets.js';
+import { andMore } from '../../text/first-few.js';
+import { hideSecrets } from '../../text/hide-secrets.js';
 
 /** A request of a client that the broker has refused, once or several times. */
 export interface Refusal {

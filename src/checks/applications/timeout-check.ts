@@ -1,10 +1,10 @@
-import { commandToType, lines } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { listPolicies } from '../../api/policies.js';
 import { listQueues, type Queue } from '../../api/queues.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { currentPolicy, exactPatterns, type FullPolicy, freeName, withDefaults } from '../../queues/quorum/policies.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { gainsFeature, hasFeature } from '../../versions/capabilities.js';
 import { joinNames, queueName, type Subject } from '../finding.js';
 import { askEach } from '../node-queries.js';

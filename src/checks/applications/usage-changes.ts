@@ -1,5 +1,5 @@
-import { commandToType, lines } from '../../advice.js';
 import { lastingIdentity } from '../../queues/link-queues.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { joinNames, queueName } from '../finding.js';
 import { notChecked, type RunFinding, warning } from '../preflight/verdict.js';
 import { setDefaultQueueType } from './refusal-advice.js';

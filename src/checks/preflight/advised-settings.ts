@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { commandToType, commandToWrite, lines, settingFileName } from '../../advice.js';
+import { commandToType, commandToWrite, lines, settingFileName } from '../../text/advice.js';
 import { type Verdict, withAdvice } from './verdict.js';
 
 export interface Rollout {

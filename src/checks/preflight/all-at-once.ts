@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { CheckFailed } from '../../errors.js';
 import { type CountedQueue, type CountRequest, countMessages } from '../../queues/message-counts.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { commandToType } from '../../text/advice.js';
 import { joinNames, queueName, queueNames, queueSubjects } from '../finding.js';
 import { hasStaleMirror } from '../mirrors.js';
 import type { MemberSurvey } from '../survey/survey.js';

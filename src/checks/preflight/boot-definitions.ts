@@ -2,7 +2,6 @@
 // policies, and the node does not start if it refuses one object.
 
 import { posix } from 'node:path';
-import { commandHere, commandToType, lines } from '../../advice.js';
 import { type Fields, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
@@ -10,8 +9,9 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isCorrected } from '../../definitions/boot/correct.js';
 import { kindSpecs, listOf } from '../../definitions/document.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { quoteWords } from '../../ssh/quote.js';
 import { isWindows } from '../../system/platform.js';
+import { commandHere, commandToType, lines } from '../../text/advice.js';
+import { quoteWords } from '../../text/quote.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { settingsOf } from '../../versions/config-settings.js';
 import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';

@@ -1,9 +1,9 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { commandToType } from '../../advice.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { megabytes } from '../../quantities.js';
+import { commandToType } from '../../text/advice.js';
+import { megabytes } from '../../text/quantities.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
 import {

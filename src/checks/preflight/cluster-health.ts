@@ -1,8 +1,8 @@
-import { commandToType, lines } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { asUnknown } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { compareClusterIds } from '../cluster-id.js';
 import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';

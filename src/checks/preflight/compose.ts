@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { commandOnEngine, lines } from '../../advice.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../../machines/broker/container-broker.js';
@@ -8,6 +7,7 @@ import { hasImage } from '../../machines/packages/compose.js';
 import { type ComposeConfig, ComposeProject } from '../../machines/packages/compose-project.js';
 import { versionInTag, versionVariable } from '../../machines/packages/image-tag.js';
 import type { Container } from '../../ssh/container.js';
+import { commandOnEngine, lines } from '../../text/advice.js';
 import { pluginsOf } from '../../versions/config-rules.js';
 import { joinNames, messageOf } from '../finding.js';
 import { readNodePlugins } from '../survey/node-plugins.js';

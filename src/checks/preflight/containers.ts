@@ -1,9 +1,9 @@
-import { commandOnEngine, commandToType, lines } from '../../advice.js';
 import { flagsOf } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Container } from '../../ssh/container.js';
+import { commandOnEngine, commandToType, lines } from '../../text/advice.js';
 import type { ManagedBroker } from './reach.js';
 import type { RunFinding } from './verdict.js';
 

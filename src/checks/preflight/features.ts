@@ -1,4 +1,3 @@
-import { commandToType, lines, migrationAdvice } from '../../advice.js';
 import type { Consumer } from '../../api/connections.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
@@ -6,6 +5,7 @@ import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
 import { asUnknown } from '../../errors.js';
 import { comparePackageVersions } from '../../machines/packages/package-manager.js';
+import { commandToType, lines, migrationAdvice } from '../../text/advice.js';
 import { lastWithMirrors } from '../../versions/capabilities.js';
 import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
 import { deniedSince, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';

@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../../advice.js';
 import { listFederationLinks } from '../../api/links.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -7,8 +6,9 @@ import { getGlobalParameter } from '../../api/parameters.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { asUnknown, CliError } from '../../errors.js';
-import { andMore } from '../../first-few.js';
 import { cleanupKey, type ExchangeLink, listExchangeLinks } from '../../queues/rules/exchange-links.js';
+import { commandToType, lines } from '../../text/advice.js';
+import { andMore } from '../../text/first-few.js';
 import { joinNames, queueName, type Subject } from '../finding.js';
 import { notChecked, type RunFinding, toVerdicts, uncheckedBlocker, type Verdict } from './verdict.js';
 

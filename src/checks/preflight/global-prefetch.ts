@@ -1,10 +1,10 @@
 // Each way with global prefetch has a price, so plans print all of them and choose none.
 
-import { lines } from '../../advice.js';
 import { type Channel, type Consumer, channelItems, consumerItems } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { collectItems } from '../../async/items.js';
 import { exactPatterns } from '../../queues/quorum/policies.js';
+import { lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';
 import { type Rollout, settingsCommands } from './advised-settings.js';

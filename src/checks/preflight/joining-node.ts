@@ -1,6 +1,6 @@
-import { commandToType, lines } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { joinNames, queueNames } from '../finding.js';

@@ -1,8 +1,8 @@
-import { lines } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
 import { requireConnection } from '../../cluster/tool-connection.js';
 import { CheckFailed } from '../../errors.js';
+import { lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { type FlagMember, flagProblem, fromOverview, khepriProblem } from '../flag-guard.js';

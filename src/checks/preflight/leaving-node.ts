@@ -1,5 +1,5 @@
-import { commandToType, lines } from '../../advice.js';
 import { messagesText, totalMessages } from '../../queues/message-counts.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { joinNames, queueName, queueNames, queueSubjects } from '../finding.js';
 import { maxAdvisedCommands, replicaCommand } from '../replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';

@@ -1,10 +1,10 @@
-import { commandToType, lines } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { type BrokerProbe, isKnownDown } from '../../machines/broker/broker-service.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Container } from '../../ssh/container.js';
+import { commandToType, lines } from '../../text/advice.js';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
 import { insteadOnContainers, insteadOnPods, stopHookWarning } from './containers.js';
 import { blocker, type Check, errorBlocker, type RunFinding, toVerdicts, warning } from './verdict.js';

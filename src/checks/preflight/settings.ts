@@ -1,6 +1,6 @@
-import { commandToType, lines } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsRabbitmq } from '../../ssh/sudo.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { fileRules } from '../../versions/config-keys.js';
 import { pluginsOf } from '../../versions/config-rules.js';
 import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';

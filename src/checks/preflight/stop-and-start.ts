@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
 import { tagHint } from '../../api/errors.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
+import { commandToType } from '../../text/advice.js';
 import { joinNames, queueNames, queueSubjects } from '../finding.js';
 import { compareViews } from '../membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';

@@ -1,6 +1,6 @@
-import { lines } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
+import { lines } from '../../text/advice.js';
 import { type Feature, hasFeature } from '../../versions/capabilities.js';
 import { type HealthFinding, messageOf, namesOf, type RunFinding } from '../finding.js';
 import { askEach } from '../node-queries.js';

@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import { isErlangOnly } from '../../cluster/runs/run-options.js';
 import { erlangRuntime, isErlangPackage } from '../../machines/packages/erlang-packages.js';
 import { comparePackageVersions, type Package } from '../../machines/packages/package-manager.js';
+import { commandToType } from '../../text/advice.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import {

@@ -7,8 +7,8 @@ import { asRecord } from '../../api/shapes.js';
 import { collectItems } from '../../async/items.js';
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { asUnknown } from '../../errors.js';
-import { joinFirst } from '../../first-few.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
+import { joinFirst } from '../../text/first-few.js';
 import { queueName } from '../finding.js';
 
 /** A consumer. For some protocols, the server names no client. */

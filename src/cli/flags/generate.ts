@@ -1,8 +1,8 @@
 import { isIP, isIPv4 } from 'node:net';
 import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.js';
 import { UsageError } from '../../errors.js';
-import { nearest } from '../../nearest.js';
-import { parseSize, plainVersion } from '../../quantities.js';
+import { nearest } from '../../text/nearest.js';
+import { parseSize, plainVersion } from '../../text/quantities.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { newestTestedSeries } from '../../versions/upgrade-path.js';
 import {

@@ -1,8 +1,8 @@
 import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
-import { commandHere } from '../../advice.js';
 import type { NameKind } from '../../cluster/live-names.js';
 import { DataError, type ErrorFacts, UsageError } from '../../errors.js';
-import { likelyMeaning, parseDuration, parseSize, plainVersion, rounded } from '../../quantities.js';
+import { commandHere } from '../../text/advice.js';
+import { likelyMeaning, parseDuration, parseSize, plainVersion, rounded } from '../../text/quantities.js';
 
 // oclif arguments and flags with the defaults and error texts that all commands share.
 

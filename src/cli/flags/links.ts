@@ -1,7 +1,7 @@
 import { readSecretFile } from '../../config/secrets.js';
 import { DataError, UsageError } from '../../errors.js';
-import { hideInUri } from '../../hide-secrets.js';
-import { decodeLines } from '../../text-lines.js';
+import { hideInUri } from '../../text/hide-secrets.js';
+import { decodeLines } from '../../text/text-lines.js';
 import { duration, flag, oneOf, option, parsedOption, vhost } from './input.js';
 import { ifNotExists } from './scripts.js';
 import { count } from './topology.js';

@@ -3,8 +3,8 @@ import { UsageError } from '../../errors.js';
 import { Float, type Term } from '../../format/erlang/term.js';
 import type { Result, Row, Rows } from '../../format/result.js';
 import { isNumber, tableCell } from '../../format/table-cell.js';
-import { nearest } from '../../nearest.js';
-import { parseSize } from '../../quantities.js';
+import { nearest } from '../../text/nearest.js';
+import { parseSize } from '../../text/quantities.js';
 import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';
 import { parseNamePattern } from './name-pattern.js';
 

@@ -1,6 +1,7 @@
 // Regular expressions that select objects by name, and the shell wildcards that people type instead.
-import { commandHere } from '../../advice.js';
+
 import { UsageError } from '../../errors.js';
+import { commandHere } from '../../text/advice.js';
 
 /** Throws UsageError with the reason. `problem` is the message of that error. */
 export function parseNamePattern(text: string, problem: string): RegExp {

@@ -1,5 +1,5 @@
 import { UsageError } from '../../errors.js';
-import { likelyMeaning, parseDuration } from '../../quantities.js';
+import { likelyMeaning, parseDuration } from '../../text/quantities.js';
 import { grouped } from './groups.js';
 import {
   type Arg,

@@ -1,6 +1,6 @@
 import { parseJson } from '../../api/json.js';
 import { DataError, UsageError } from '../../errors.js';
-import { parseDuration, parseSize } from '../../quantities.js';
+import { parseDuration, parseSize } from '../../text/quantities.js';
 import { jsonText, repeatedOption } from './input.js';
 
 /** `--set` and `--unset`, for the keys of a policy or the arguments of a queue. */

@@ -1,10 +1,10 @@
 import { stopwatch } from '../../async/clock.js';
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { NotFound, UsageError } from '../../errors.js';
-import { andMore } from '../../first-few.js';
 import type { Term } from '../../format/erlang/term.js';
 import type { Result } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
+import { andMore } from '../../text/first-few.js';
 import { wildcardAdvice } from '../flags/name-pattern.js';
 import { withPartialProgress } from './explain-errors.js';
 

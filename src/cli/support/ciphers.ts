@@ -1,8 +1,8 @@
 import { createCipheriv, createDecipheriv, getCipherInfo, getHashes, pbkdf2Sync, randomBytes } from 'node:crypto';
-import { commandToType } from '../../advice.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { decodeTerm } from '../../format/erlang/external-term.js';
 import type { Term } from '../../format/erlang/term.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 
 export interface Encryption {

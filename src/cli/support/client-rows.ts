@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { type Connection, listClientConnections } from '../../api/connections.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getFullOverview } from '../../api/overview.js';
@@ -19,6 +18,7 @@ import {
   newConnections,
   topClientsText,
 } from '../../status/clients.js';
+import { commandToType } from '../../text/advice.js';
 import { amountTerm } from './columns/rates.js';
 
 type Note = (line: string) => void;

@@ -16,7 +16,7 @@ import {
 import { CheckFailed, CliError, DataError, FileError } from '../../errors.js';
 import type { PassThroughResult } from '../../format/result.js';
 import { fileError } from '../../system/file-error.js';
-import { decodeChunks } from '../../text-input.js';
+import { decodeChunks } from '../../text/text-input.js';
 
 export interface OpenedDefinitions {
   readonly source: DefinitionsSource;

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { ApiRefused } from '../../api/errors.js';
 import { getQueue } from '../../api/queues.js';
 import { isFound, isMissingRoute } from '../../api/refusals.js';
@@ -14,6 +13,7 @@ import {
   NotOverHttp,
   UsageError,
 } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 
 /** rabbitmqctl's error for a missing queue in the given version. */

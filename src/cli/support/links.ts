@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { type JsonCommandArgument, parseJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getParameter, putParameter } from '../../api/parameters.js';
@@ -7,7 +6,8 @@ import { asRecord } from '../../api/shapes.js';
 import { sameArguments } from '../../api/topology.js';
 import { AlreadyExists, CheckFailed, CliError, DataError, NotFound } from '../../errors.js';
 import type { PassThroughResult } from '../../format/result.js';
-import { hideArgumentDump, hideInBrokerOutput, hideInJson } from '../../hide-secrets.js';
+import { commandToType } from '../../text/advice.js';
+import { hideArgumentDump, hideInBrokerOutput, hideInJson } from '../../text/hide-secrets.js';
 
 const kinds = {
   shovel: { component: 'shovel', plugin: 'rabbitmq_shovel' },

@@ -1,7 +1,7 @@
 import type { Node } from '../../cluster/cluster.js';
 import type { Settings } from '../../config/settings.js';
 import { type PassThroughResult, type Result, value } from '../../format/result.js';
-import { hideSecrets } from '../../hide-secrets.js';
+import { hideSecrets } from '../../text/hide-secrets.js';
 
 /** Hides the secrets in a broker's log, line by line: it logs a refused URI with its password. */
 export function hideInLog(tool: PassThroughResult): PassThroughResult {

@@ -3,7 +3,7 @@ import type { Settings } from '../../config/settings.js';
 import { NotOverHttp, UsageError } from '../../errors.js';
 import { Atom, type Properties } from '../../format/erlang/term.js';
 import { type Result, type Rows, value } from '../../format/result.js';
-import { nearest } from '../../nearest.js';
+import { nearest } from '../../text/nearest.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import type { Context } from '../context.js';
 import type { HttpColumn, HttpColumns } from './columns/http-column.js';

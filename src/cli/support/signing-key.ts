@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
 import type { Node } from '../../cluster/cluster.js';
 import { CheckFailed, DataError, UsageError } from '../../errors.js';
 import { noOutput, type Result } from '../../format/result.js';
-import { readText } from '../../text-lines.js';
+import { commandToType } from '../../text/advice.js';
+import { readText } from '../../text/text-lines.js';
 import type { Context } from '../context.js';
 import { option, text, type Values } from '../flags/input.js';
 

@@ -1,5 +1,5 @@
-import { type AdviceOptions, commandToType } from '../../advice.js';
 import { redactArguments } from '../../ssh/redact.js';
+import { type AdviceOptions, commandToType } from '../../text/advice.js';
 import { defaultOptions, type RunOptions } from './run-options.js';
 
 /** Returns the command line of an upgrade with these options, and with `changes` to its flags. `false` removes a flag. */

@@ -1,6 +1,6 @@
-import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, listGlobalParameters, putGlobalParameter } from '../../api/parameters.js';
+import { commandToType } from '../../text/advice.js';
 import { givenUpParameter } from './lock-record.js';
 import { checkStored, storedVersion } from './stored-version.js';
 

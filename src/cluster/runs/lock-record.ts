@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
-import { commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import { accountName } from '../../system/account.js';
 import { isWindows } from '../../system/platform.js';
+import { commandToType } from '../../text/advice.js';
 import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.js';
 import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';

@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
 import { type Fields, type ObjectKind, rewriteList } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
-import { utf8Chunks } from '../../text-input.js';
+import { commandToType } from '../../text/advice.js';
+import { utf8Chunks } from '../../text/text-input.js';
 import { migrationParameterPrefix } from './lock-record.js';
 
 /** Every temporary queue, exchange, policy, shovel and upstream of a migration has a name that starts like this. */

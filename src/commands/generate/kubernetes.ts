@@ -12,7 +12,7 @@ import {
   warnOfEvenSize,
   yamlText,
 } from '../../generate/new-cluster.js';
-import { parseSize } from '../../quantities.js';
+import { parseSize } from '../../text/quantities.js';
 import { firstVersionWith } from '../../versions/capabilities.js';
 
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {

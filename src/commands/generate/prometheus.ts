@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
 import { httpTo } from '../../cli/support/access.js';
@@ -7,6 +6,7 @@ import { DataError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { type ClusterServices, clusterServices, type Service } from '../../generate/cluster-services.js';
 import { describeDownNodes, fileResult, formatEndpoint, headerComment } from '../../generate/file-text.js';
+import { commandToType } from '../../text/advice.js';
 
 const setting = (description: string, value: string) =>
   rabbitctlOnly(withDefault(option(`${description}; default ${value}`), value));

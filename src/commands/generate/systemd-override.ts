@@ -15,7 +15,7 @@ import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
 import { fileResult } from '../../generate/file-text.js';
-import { parseSize } from '../../quantities.js';
+import { parseSize } from '../../text/quantities.js';
 
 const numberOption = <T extends number | undefined>(description: string, defaultValue: T) =>
   rabbitctlOnly(withDefault(parsedOption(description, parsePositiveInteger), defaultValue));

@@ -1,5 +1,5 @@
 import { ConfigError, DataError } from '../../errors.js';
-import { decodeConfig } from '../../text-lines.js';
+import { decodeConfig } from '../../text/text-lines.js';
 import { describeErrno, expandHome, readFileOrPipe } from '../user-files.js';
 import { type Generation, parseSections, type Section } from './sections.js';
 

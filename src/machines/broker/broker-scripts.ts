@@ -1,7 +1,7 @@
 import type { ExecOptions, Host, Output } from '../../ssh/host.js';
-import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
+import { quoteWord } from '../../text/quote.js';
 
 /** Root's start records of brokers that are not services. Only root can read them: an environment may hold secrets. */
 export const recordDirectory = '/var/lib/rabbitctl/brokers';

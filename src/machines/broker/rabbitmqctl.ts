@@ -1,4 +1,3 @@
-import { toCopy } from '../../advice.js';
 import {
   CheckFailed,
   type CliError,
@@ -12,6 +11,7 @@ import type { Host, Output } from '../../ssh/host.js';
 import { commandName } from '../../ssh/redact.js';
 import { runPastSudo, type SudoOptions } from '../../ssh/sudo/run-past-sudo.js';
 import { noRootInContainer, requiresTty, ttyRequired } from '../../ssh/sudo.js';
+import { toCopy } from '../../text/advice.js';
 import {
   pluginChangeScript,
   startErrorPattern,

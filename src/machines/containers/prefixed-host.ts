@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
-import { commandToType } from '../../advice.js';
 import { Unavailable } from '../../errors.js';
 import { CommandOutputFilter } from '../../ssh/command-output.js';
 import { type Container, containerText } from '../../ssh/container.js';
@@ -9,6 +8,7 @@ import type { ExecOptions, Host, Output } from '../../ssh/host.js';
 import { type KillSignal, killArgv } from '../../ssh/kill.js';
 import { CommandLimits } from '../../ssh/limits.js';
 import { commandName } from '../../ssh/redact.js';
+import { commandToType } from '../../text/advice.js';
 import { missingRight } from './container-state.js';
 import { lastWords } from './engine-output.js';
 import { containerOf } from './engines.js';

@@ -1,7 +1,7 @@
-import { commandOnMachine } from '../../advice.js';
 import { CheckFailed, DataError, Unavailable } from '../../errors.js';
 import type { Host, Output } from '../../ssh/host.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { commandOnMachine } from '../../text/advice.js';
 import { brokerUnit } from '../broker/broker-service.js';
 import { type PolicyEntry, parsePolicy, permittedPackages, pinnedDowngrades } from './apt-policy.js';
 import {

@@ -1,8 +1,8 @@
-import { commandInSh } from '../../advice.js';
 import { CheckFailed } from '../../errors.js';
 import { type Container, containerText } from '../../ssh/container.js';
 import { script } from '../../ssh/script.js';
 import { isWindows } from '../../system/platform.js';
+import { commandInSh } from '../../text/advice.js';
 import type { ContainerFacts } from '../broker/container-broker.js';
 import { engineOf } from '../containers/docker.js';
 import { isProgramOf } from '../containers/engines.js';

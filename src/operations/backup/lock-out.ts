@@ -1,5 +1,5 @@
-import { commandToType } from '../../advice.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { commandToType } from '../../text/advice.js';
 import { readMigrations } from '../migrate-queues/plan/record.js';
 
 /** Says why a backup must wait for a migration, if it must. A migration can outlive its lock, so the lock does not tell. */

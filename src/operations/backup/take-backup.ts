@@ -3,7 +3,6 @@ import { messageOf } from '../../checks/finding.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { megabytes } from '../../quantities.js';
 import {
   assertEmptyDirectory,
   definitionsFile,
@@ -19,6 +18,7 @@ import { lockedBy } from '../../runs/lock/run-lock.js';
 import { openMembers } from '../../runs/nodes/open-members.js';
 import { folderVerdicts } from '../../runs/runner/this-system.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { megabytes } from '../../text/quantities.js';
 import { leftOutText } from './left-out.js';
 import { findLockOut } from './lock-out.js';
 

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -7,6 +6,7 @@ import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { checkAmqp10Clients } from '../../runs/steps/moved-messages.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { grouped } from '../migrate-queues/bindings.js';
 import { clusterVerdicts } from '../migrate-queues/plan/cluster-checks.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { parseJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -9,6 +8,7 @@ import { currentPolicy, withDefaults } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { policyDefinitionOf } from '../../queues/rules/policy.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { keptQueues } from '../migrate-queues/plan/kept-queues.js';
 import { isTemporary, type Migration, readMigrations } from '../migrate-queues/plan/record.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { getListeners } from '../../api/overview.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { joinNames, messageOf, type Subject } from '../../checks/finding.js';
@@ -9,6 +8,7 @@ import { isKhepri, judgeFlags, judgeRamNodes, khepriOffText } from '../../checks
 import { withDelayedPlugin } from '../../checks/upgrade/config.js';
 import { finding } from '../../checks/upgrade/findings.js';
 import { judgePath } from '../../checks/upgrade/path.js';
+import { commandToType } from '../../text/advice.js';
 import { losesFeature } from '../../versions/capabilities.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
 import { hasKhepri } from '../../versions/khepri.js';

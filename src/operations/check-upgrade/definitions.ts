@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../../advice.js';
 import { consumerItems } from '../../api/connections.js';
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
@@ -7,6 +6,7 @@ import type { Subject } from '../../checks/finding.js';
 import { type LiveObject, singular } from '../../checks/live-definitions.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { judgeDeclarations } from '../../checks/upgrade/declarations.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { firstVersionWith } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';
 import type { Refusal } from '../../versions/refusals/refusals.js';

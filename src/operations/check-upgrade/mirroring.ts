@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
 import { joinNames, queueName, type Subject } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
@@ -10,6 +9,7 @@ import {
   policyName,
 } from '../../definitions/mirroring-policies.js';
 import { counted } from '../../format/prose.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature, losesFeature } from '../../versions/capabilities.js';
 import { type Facts, isProviderPolicy } from './facts.js';
 import { orPassed } from './report.js';

@@ -1,11 +1,11 @@
 import { messageOf, type Subject } from '../../checks/finding.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Hop } from '../../checks/upgrade/path.js';
-import { andMore } from '../../first-few.js';
 import { type Paint, painter, type StreamColours } from '../../format/colours.js';
 import { counted, folded } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
 import { visible, visibleJson, visibleLines } from '../../format/visible.js';
+import { andMore } from '../../text/first-few.js';
 import { type Facts, hopName } from './facts.js';
 
 /** Has the keys of `-o json`. */

@@ -17,7 +17,7 @@ import { CheckFailed, NotFound, UsageError } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { withoutLock } from '../../runs/steps/before-nodes.js';
 import { runCtl, runCtlOrThrow, toolError, userExists } from '../../runs/steps/node-tool.js';
-import { decodeText } from '../../text-input.js';
+import { decodeText } from '../../text/text-input.js';
 import type { CreationOptions, CreationPlan } from './options.js';
 
 const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
 import {
@@ -42,6 +41,7 @@ import { release } from '../../runs/steps/after-nodes.js';
 import { drain, revive, verifyDrain } from '../../runs/steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
 import { moveLeaders } from '../../runs/steps/stream-leaders.js';
+import { commandToType } from '../../text/advice.js';
 
 interface DrainFacts {
   readonly drained: boolean;

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import {
   leadersText,
   nodeNames,
@@ -7,6 +6,7 @@ import {
   withUnaffected,
 } from '../../runs/progress/run-texts.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandToType } from '../../text/advice.js';
 
 export const drainTexts: RunTexts = {
   subject: (plan) => withUnaffected(nodeNames(plan), plan),

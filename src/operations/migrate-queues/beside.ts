@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from 'node:util';
-import { commandToType } from '../../advice.js';
 import { listVhostLimits, putVhostLimits } from '../../api/limits.js';
 import { deleteParameter, putParameter } from '../../api/parameters.js';
 import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.js';
@@ -14,6 +13,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
 import { addBinding, explicitBindings, grouped, missingBindings } from './bindings.js';

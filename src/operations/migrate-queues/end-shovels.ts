@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { path } from '../../api/management-api.js';
 import { listParameters, type Parameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { CliError, Locked } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import type { MigrationRun } from './migration-run.js';
 import { isTemporary } from './plan/record.js';
 

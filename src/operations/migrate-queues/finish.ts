@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { hasStatisticsDisabled } from '../../api/overview.js';
 import { listVhostPermissions } from '../../api/permissions.js';
 import { listQueues, type Queue } from '../../api/queues.js';
@@ -10,6 +9,7 @@ import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { isServing } from '../../queues/shards.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { commandToType } from '../../text/advice.js';
 import {
   lockOut,
   refuseAllConnections,

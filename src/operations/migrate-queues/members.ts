@@ -1,10 +1,10 @@
 // What a migration demands of the members before a step that cannot be undone.
 
-import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import { readMemberStates } from '../../cluster/member-states.js';
 import { mayRunApart } from '../../cluster/other-sides.js';
 import { CheckFailed } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import type { MigrationRun } from './migration-run.js';
 
 type Fault = 'split' | 'missing' | 'alarmed';

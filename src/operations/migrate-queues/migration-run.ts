@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
@@ -13,6 +12,7 @@ import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { changeEach } from '../../runs/engine/change-each.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { type Poll, type PollOptions, waitUntil } from '../../runs/engine/wait-until.js';
+import { commandToType } from '../../text/advice.js';
 import type { Expiries } from './expiries.js';
 import { anyFault, demandMembers } from './members.js';
 import { isTemporary, type Migration, migrationParameter, parameterValue } from './plan/record.js';

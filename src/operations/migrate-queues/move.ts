@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import { TimedOut } from '../../errors.js';
 import { localUri, progressText } from '../../runs/steps/shovels.js';
+import { commandToType } from '../../text/advice.js';
 import { admitOnly } from './federated.js';
 import { type MigrationRun, sum } from './migration-run.js';
 import type { Backlog } from './plan/speed.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { listParameters } from '../../api/parameters.js';
 import { listVhostPermissions } from '../../api/permissions.js';
@@ -17,6 +16,7 @@ import { CheckFailed } from '../../errors.js';
 import { federatedExchanges } from '../../queues/rules/routes.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { commandToType } from '../../text/advice.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
 import { isMovable } from './finish.js';

@@ -1,6 +1,5 @@
 // The checks that both kinds of move have.
 
-import { commandToType, lines } from '../../advice.js';
 import { checkAlarms } from '../../api/health.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
@@ -11,10 +10,11 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
-import { nearest } from '../../nearest.js';
 import { visiblePermissions } from '../../queues/rules/entrance.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn, hasLimit } from '../../queues/rules/room.js';
+import { commandToType, lines } from '../../text/advice.js';
+import { nearest } from '../../text/nearest.js';
 import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
 
 export interface Planned {

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.js';
 import { countQueue } from '../../amqp/count-queue.js';
 import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
@@ -7,6 +6,7 @@ import { fitsDefaultExchange } from '../../amqp/way-in.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
+import { commandToType } from '../../text/advice.js';
 import { allowsLoss, blocker } from './checks.js';
 import { connect, HeldMessages } from './held-messages.js';
 import { moveOptionsOf } from './move-run.js';

@@ -1,7 +1,6 @@
 // A move holds the cluster's lock only while it works. A pause leaves every message in a queue, so the move then steps
 // aside, and keeps out only another move from the same queue.
 
-import { commandToType } from '../../advice.js';
 import { TagNeeded } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
@@ -26,6 +25,7 @@ import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../r
 import { lockedBy, RunLock } from '../../runs/lock/run-lock.js';
 import type { Action } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandToType } from '../../text/advice.js';
 import type { MoveOptions, MovePlan } from './options.js';
 import {
   describePausedMove,

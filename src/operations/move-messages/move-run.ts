@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
@@ -10,6 +9,7 @@ import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.
 import type { Engine } from '../../runs/engine/engine.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { progressText } from '../../runs/steps/shovels.js';
+import { commandToType } from '../../text/advice.js';
 import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.js';
 import { readPausedMove } from './paused-moves.js';
 

@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { parseNamedAction } from '../../runs/options/named-action.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandToType } from '../../text/advice.js';
 
 export interface MoveRunOptions extends RunOptions {
   readonly move?: MoveOptions;

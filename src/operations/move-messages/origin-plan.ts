@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { amqp10Losses } from '../../amqp/amqp10.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -9,6 +8,7 @@ import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import { isLowLimit } from '../../queues/rules/delivery-limit.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { blocker, checkLifetime, checkQueue, checkRoom, missingQueue, type Planned, riskOfLoss } from './checks.js';
 import { countOrigins, type Group } from './count-origins.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { checkVhost } from '../../api/vhosts.js';
 import { systemClock } from '../../async/clock.js';
@@ -15,6 +14,7 @@ import { bytesIn } from '../../queues/rules/room.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
 import { readSettings } from '../migrate-queues/plan/survey.js';

@@ -1,10 +1,10 @@
-import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteParameter, listParameters } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { counted } from '../../format/prose.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
+import { commandToType } from '../../text/advice.js';
 import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
 import type { MovePlan } from './options.js';
 import { returnToOrigins } from './origin-batches.js';

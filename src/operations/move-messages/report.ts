@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
 import { counted } from '../../format/prose.js';
 import { hasLimit, roomIn } from '../../queues/rules/room.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { commandToType } from '../../text/advice.js';
 import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
 import type { MoveOptions } from './options.js';
 import { dropText } from './pace.js';

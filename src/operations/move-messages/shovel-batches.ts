@@ -1,7 +1,6 @@
 // One shovel for the whole move would count refused messages as moved, count from zero after a restart, and use up a
 // delivery limit within seconds on a full target. So each shovel moves one batch, and then deletes itself.
 
-import { commandToType } from '../../advice.js';
 import { deleteParameter, getParameter } from '../../api/parameters.js';
 import { isFound } from '../../api/refusals.js';
 import { asUnknown, CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
@@ -9,6 +8,7 @@ import { openEntrance } from '../../queues/rules/entrance.js';
 import { hasLateRoom, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { reviveShovelSupervisors } from '../../runs/steps/shovel-supervisor.js';
 import { prefetchFor, putShovel } from '../../runs/steps/shovels.js';
+import { commandToType } from '../../text/advice.js';
 import { alarmText } from './checks.js';
 import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
 import { Pace } from './pace.js';

@@ -1,5 +1,5 @@
-import { andMore, joinFirst } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
+import { andMore, joinFirst } from '../../text/first-few.js';
 import { type LeaderMove, leadersByNode, type MovePrediction, type QueueWithLeader } from './leader-moves.js';
 
 /** The current leaders and the moves that the server is expected to make. */

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { listQueueRecords, rebalanceLeaders } from '../../api/queues.js';
 import { type Clock, systemClock } from '../../async/clock.js';
@@ -14,6 +13,7 @@ import { visibleJson, visibleLines } from '../../format/visible.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import {
   leadersByNode,

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { lockParameter } from '../../cluster/runs/lock-record.js';
@@ -22,6 +21,7 @@ import { parseNodeArguments } from '../../runs/options/node-arguments.js';
 import type { OperationFlags } from '../../runs/options/operation-flags.js';
 import { stateDirectory, unfinishedRun } from '../../runs/records/journal.js';
 import { type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
+import { commandToType } from '../../text/advice.js';
 import { startClusterSpec } from '../start-cluster/spec.js';
 import type { RepairPlan } from './options.js';
 import { repairNodeSpec, survivorSpec } from './spec.js';

@@ -1,4 +1,3 @@
-import { commandOnMachine, commandToType, lines } from '../../advice.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
@@ -6,6 +5,7 @@ import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { hasBroker, type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
 import { compareData } from '../../diagnosis/sides.js';
 import { brokerUnit } from '../../machines/broker/broker-service.js';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
 import { runStage } from './stand-alone.js';
 
 /** Looks for the lost nodes from this machine and, if its runtime answers, from the survivor. Changes nothing. */

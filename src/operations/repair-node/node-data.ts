@@ -6,9 +6,9 @@ import { CheckFailed } from '../../errors.js';
 import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { runCtlOrThrow } from '../../runs/steps/node-tool.js';
-import { quoteWord } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner, runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
+import { quoteWord } from '../../text/quote.js';
 import type { RepairPlan } from './options.js';
 
 /** A node's data directory, read while the node runs or not. */

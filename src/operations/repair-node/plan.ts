@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import { commandOnMachine, commandToType, lines } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { isStreamCoordinator, listDeadReplicas } from '../../checks/dead-replicas.js';
 import { joinNames, queueSubjects } from '../../checks/finding.js';
@@ -34,13 +33,14 @@ import { compareDefinitions, objectText } from '../../definitions/differences.js
 import { fetchDefinitions } from '../../definitions/read-definitions.js';
 import { Defect } from '../../errors.js';
 import { isDown } from '../../machines/broker/broker-service.js';
-import { megabytes } from '../../quantities.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { withoutNodes } from '../../runs/membership/agreement.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
 import { type NodePlan, type Plan, withoutPackages } from '../../runs/records/plan.js';
-import { quoteWord } from '../../ssh/quote.js';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
+import { megabytes } from '../../text/quantities.js';
+import { quoteWord } from '../../text/quote.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
 import { cookieOfContainer, fitToContainer } from './in-container.js';
 import {

@@ -1,6 +1,6 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
-import { commandToType } from '../../advice.js';
+
 import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
@@ -19,6 +19,7 @@ import { assertPlannedCluster } from '../../runs/membership/ask-members.js';
 import { changeReplicas } from '../../runs/membership/change-replicas.js';
 import { needsNodeForMajority, readLiveCopies } from '../../runs/membership/leave-steps.js';
 import { runCtl, runStepTool } from '../../runs/steps/node-tool.js';
+import { commandToType } from '../../text/advice.js';
 import { keepReplicaFiles, readDataContents } from './node-data.js';
 import type { RepairPlan } from './options.js';
 

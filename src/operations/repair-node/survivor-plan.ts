@@ -1,4 +1,3 @@
-import { lines } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { joinNames, type Wording } from '../../checks/finding.js';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
@@ -9,6 +8,7 @@ import { type NodeFacts, ownMembers } from '../../diagnosis/facts.js';
 import { asUnknown, Defect } from '../../errors.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { preflight } from '../../runs/preflight/preflight.js';
+import { lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { checkGone, goneBlockers } from './gone-nodes.js';
 import { asideText, type DataContents, readDataContents } from './node-data.js';

@@ -1,5 +1,5 @@
-import { commandToType } from '../../advice.js';
 import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
+import { commandToType } from '../../text/advice.js';
 import type { RepairPlan } from './options.js';
 
 export const repairTexts: RunTexts<RepairPlan> = {

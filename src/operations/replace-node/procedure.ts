@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
@@ -57,6 +56,7 @@ import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.j
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.js';
 import { verify } from '../../runs/steps/verify.js';
+import { commandToType } from '../../text/advice.js';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
 

@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { commandOnMachine } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
@@ -11,6 +10,7 @@ import type { DataPlaces, MovedPart } from '../../runs/backup-files/data-places.
 import { findCustomBase } from '../../runs/backup-files/node-data.js';
 import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
 import { readingFile } from '../../system/file-error.js';
+import { commandOnMachine } from '../../text/advice.js';
 
 /** The check of what a backup of an earlier release lacks. */
 export const partsCheck = 'parts';

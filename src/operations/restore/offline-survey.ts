@@ -1,4 +1,3 @@
-import { commandOnMachine, commandToType, lines } from '../../advice.js';
 import { messageOf, type Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
@@ -13,6 +12,7 @@ import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../ru
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { applyOverrides } from '../../runs/preflight/preflight.js';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
 import { compareVersions, seriesOf } from '../../versions/capabilities.js';
 import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.js';
 import { missingFileVerdicts } from './missing-files.js';

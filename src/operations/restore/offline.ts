@@ -1,7 +1,5 @@
-import { commandOnMachine, commandToType } from '../../advice.js';
 import { messageOf } from '../../checks/finding.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { hideInReport } from '../../hide-secrets.js';
 import { readManifest } from '../../runs/backup-files/backup-directory.js';
 import type { RunConsole } from '../../runs/engine/engine.js';
 import { MachineLock } from '../../runs/lock/machine-lock.js';
@@ -9,6 +7,8 @@ import { planJson, planText } from '../../runs/progress/plan-text.js';
 import { exitCodeOf, type RunEvent, type RunEventBody } from '../../runs/records/event.js';
 import { Journal, newRunId, runsOf } from '../../runs/records/journal.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandOnMachine, commandToType } from '../../text/advice.js';
+import { hideInReport } from '../../text/hide-secrets.js';
 import { cookieDetails } from './cookies.js';
 import { missingFilesCheck } from './missing-files.js';
 import { partsCheck } from './moved-parts.js';

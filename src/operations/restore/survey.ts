@@ -23,10 +23,10 @@ import {
   requireDefinitions,
 } from '../../definitions/read-definitions.js';
 import { CliError } from '../../errors.js';
-import { andMore } from '../../first-few.js';
 import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
 import { verifyBackupParts } from '../../runs/backup-files/verify.js';
+import { andMore } from '../../text/first-few.js';
 import { compareVersions, seriesOf } from '../../versions/capabilities.js';
 import type { RestoreOptions } from './options.js';
 

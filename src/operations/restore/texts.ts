@@ -1,5 +1,5 @@
-import { commandToType } from '../../advice.js';
 import { type RunTexts, runningVersionText } from '../../runs/progress/run-texts.js';
+import { commandToType } from '../../text/advice.js';
 import type { RestorePlan } from './options.js';
 
 export const restoreTexts: RunTexts<RestorePlan> = {

@@ -1,4 +1,3 @@
-import { commandOnMachine } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.js';
 import { erlangIn } from '../../machines/packages/erlang-packages.js';
@@ -12,6 +11,7 @@ import { ifUnreachable } from '../../runs/nodes/unreachable.js';
 import { changesText, packageChanges } from '../../runs/progress/words.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
 import { script } from '../../ssh/script.js';
+import { commandOnMachine } from '../../text/advice.js';
 import { isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
 import type { RestartPlan } from './options.js';
 import { type RestartFacts, stoppedUnit } from './restart-facts.js';

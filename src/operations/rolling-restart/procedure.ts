@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError } from '../../errors.js';
@@ -12,6 +11,7 @@ import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates
 import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
 import { clearJobs } from '../../runs/steps/after-nodes.js';
+import { commandToType } from '../../text/advice.js';
 import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
 import { hookStopped, reboot } from './patch-and-reboot.js';
 import { planRestart } from './plan.js';

@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
-import { commandToType } from '../../advice.js';
 import type { ConversionChoices, RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import type { CommandTemplates } from '../../machines/packages/command.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import { anyPackageSystem, packageSystemNames } from '../../machines/packages/package-systems.js';
 import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { commandToType } from '../../text/advice.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import { checkFileName } from '../rolling-restart/options.js';
 

@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import { commandToType } from '../../advice.js';
 import { type Rollout, withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { withPrefetchWays } from '../../checks/preflight/global-prefetch.js';
 import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
@@ -11,6 +10,7 @@ import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
 import { makePlan } from '../../runs/preflight/preflight.js';
+import { commandToType } from '../../text/advice.js';
 import { linesByNodes, machine } from '../rolling-restart/plan.js';
 import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.js';
 import { rollingUpgradeChecks } from './checks.js';

@@ -1,5 +1,5 @@
 // `rolling-upgrade --put`: the file goes in with the new version, and out again with a rollback to the old one.
-import { commandToType } from '../../advice.js';
+
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -8,6 +8,7 @@ import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
 import type { Rollback } from '../../runs/engine/procedure.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { contextOf, planRollingRollback } from '../../runs/rolling/rollback.js';
+import { commandToType } from '../../text/advice.js';
 import { keepScript, putBackScript, putSettings, settingsHider } from '../rolling-restart/put-settings.js';
 import { readRecord, runOnRecord } from '../rolling-restart/restart-record.js';
 

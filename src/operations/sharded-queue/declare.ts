@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { parseJson, printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -14,6 +13,7 @@ import { hashExchangeType, parseShardName, shardName } from '../../queues/shards
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { commandToType } from '../../text/advice.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { withShardProgress } from './progress.js';
 import { runShardState } from './shard-state.js';

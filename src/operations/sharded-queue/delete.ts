@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
@@ -11,6 +10,7 @@ import { checkDeletion } from '../../queues/missing-replicas.js';
 import { hashExchangeType } from '../../queues/shards.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
+import { commandToType } from '../../text/advice.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { type Progress, withShardProgress } from './progress.js';
 import { runShardState } from './shard-state.js';

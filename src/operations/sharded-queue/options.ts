@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandToType } from '../../text/advice.js';
 
 export interface ShardingRunOptions extends RunOptions {
   readonly sharding?: ShardingOptions;

@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { RunTexts } from '../../runs/progress/run-texts.js';
+import { commandToType } from '../../text/advice.js';
 import type { ShardingPlan } from './options.js';
 
 export const declarationTexts: RunTexts<ShardingPlan> = {

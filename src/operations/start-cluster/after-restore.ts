@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.js';
@@ -11,6 +10,7 @@ import type { Engine } from '../../runs/engine/engine.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart, waitUntil } from '../../runs/engine/wait-until.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandToType } from '../../text/advice.js';
 
 export interface StartPlan extends Plan {
   /** The nodes wait for each other, so they start in parallel. */

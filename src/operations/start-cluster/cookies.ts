@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import type { StartingNode } from '../../checks/survey/start-order.js';
 import { isMachineFailure } from '../../runs/nodes/unreachable.js';
+import { commandToType } from '../../text/advice.js';
 
 /**
  * Warns if the cookie files that can be read differ. It neither blocks nor passes, because the settings of a node can

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { deleteGlobalParameter } from '../../api/parameters.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
@@ -21,6 +20,7 @@ import { preflight } from '../../runs/preflight/preflight.js';
 import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
+import { commandToType } from '../../text/advice.js';
 import { launchStartJobs, stopEnd, stopStatus } from '../stop-cluster/rollback.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import {

@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { stopwatch, systemClock } from '../../async/clock.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
@@ -33,6 +32,7 @@ import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { announceConsumers } from './cancelled-consumers.js';
 
 /** The input of the `start-node` and `stop-node` commands. */

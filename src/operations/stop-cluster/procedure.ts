@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
@@ -23,6 +22,7 @@ import { makePlan } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { commandToType } from '../../text/advice.js';
 import { stopEnd, stopRollback, stopStatus } from './rollback.js';
 import { writeStopRecord } from './stop-record.js';
 

@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
 import type { StopKind } from '../../cluster/runs/run-kind.js';
 import { counted } from '../../format/prose.js';
 import { leadersText, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.js';
 import type { Plan } from '../../runs/records/plan.js';
+import { commandToType } from '../../text/advice.js';
 
 export const stopTexts: RunTexts = {
   subject: oneAtATime,

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { withErlangText } from '../../machines/packages/erlang-packages.js';
 import { type Engine, maySkipNode, Paused } from '../../runs/engine/engine.js';
@@ -17,6 +16,7 @@ import {
 } from '../../runs/rolling/rollback.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
 import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../../runs/steps/data-copy.js';
+import { commandToType } from '../../text/advice.js';
 import { deleteStopRecord } from '../stop-cluster/stop-record.js';
 import { admitPublishers } from './drain-queues.js';
 import {

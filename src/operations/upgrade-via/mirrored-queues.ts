@@ -1,6 +1,5 @@
 // Plans the steps that end the mirroring before the hop to 4.x.
 
-import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
@@ -21,6 +20,7 @@ import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
+import { commandToType } from '../../text/advice.js';
 import type { MigrationRunOptions, MigrationRunPlan } from '../migrate-queues/options.js';
 import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
 import { deliveryLimitText, lockOutText } from '../migrate-queues/plan/report.js';

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { commandToType } from '../../advice.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
@@ -20,6 +19,7 @@ import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
 import { enableFlags } from '../../runs/steps/enable-flags.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
+import { commandToType } from '../../text/advice.js';
 import { remindOfRedeclarations } from '../migrate-queues/watch-clients.js';
 import { longerOutage, routingBlocker } from './mirrored-queues.js';
 import { hopOptions, migrationOptions, restartOptions, withVersion } from './part-options.js';

@@ -1,6 +1,5 @@
 // A node reads the relaxed check at each declaration, so it needs no restart. Its file serves the later starts.
 
-import { settingFileName } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import type { NamedNode } from '../../checks/node-queries.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
@@ -13,6 +12,7 @@ import type { RelaxStep } from '../../runs/records/way.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { settingFileName } from '../../text/advice.js';
 import { settingsOf } from '../../versions/config-settings.js';
 import { relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { readSettings, relaxedCheckIn, relaxedCheckKey } from '../migrate-queues/plan/survey.js';

@@ -1,12 +1,12 @@
 // Puts the advised settings and a corrected boot file into an order that works.
 
-import { lines } from '../../advice.js';
 import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.js';
 import { mirrorSync } from '../../checks/preflight/cluster-health.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { lines } from '../../text/advice.js';
 import { relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
 

@@ -1,6 +1,6 @@
-import { commandToType } from '../../advice.js';
 import { printJson } from '../../api/json.js';
-import { isOneEditApart } from '../../nearest.js';
+import { commandToType } from '../../text/advice.js';
+import { isOneEditApart } from '../../text/nearest.js';
 import type { Settings } from '../quorum/settings.js';
 
 /** Returns the known argument that a name misses by one letter or by `x-`. Other unknown names may belong to a plugin or the user. */

@@ -2,7 +2,6 @@
 // A consumer such as Celery retries by publishing to the exchange of its delivery, so the way must outlast the move.
 
 import { createHash } from 'node:crypto';
-import { commandToType } from '../../advice.js';
 import { AccessRefused, LoginRefused } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listVhostPermissions, type Permission } from '../../api/permissions.js';
@@ -11,6 +10,7 @@ import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { bind, bindingsBetween, type DeclareArguments, declareExchange, deleteExchange } from '../../api/topology.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { commandToType } from '../../text/advice.js';
 import { patternMatches } from '../policies.js';
 import { exactPatterns, withDefaults } from '../quorum/policies.js';
 import { hasFederationKey } from './routes.js';

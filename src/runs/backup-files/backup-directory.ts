@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { commandHere, commandToType } from '../../advice.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { JsonScanner } from '../../definitions/json-scanner.js';
@@ -10,7 +9,8 @@ import { DataError, FileError } from '../../errors.js';
 import { fileError, readingFile, writingFile } from '../../system/file-error.js';
 import { makePrivateDirectory } from '../../system/make-folder.js';
 import { isWindows } from '../../system/platform.js';
-import { decodeText } from '../../text-input.js';
+import { commandHere, commandToType } from '../../text/advice.js';
+import { decodeText } from '../../text/text-input.js';
 import type { DataPlaces } from './data-places.js';
 
 /** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup-reference.md). Holds no secrets. */

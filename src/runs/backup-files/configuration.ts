@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { commandToType } from '../../advice.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
@@ -13,6 +12,7 @@ import { asOwnerArgv, runAsOwner } from '../../ssh/sudo.js';
 import { figuresByTool } from '../../status/node-figures.js';
 import { writingFile } from '../../system/file-error.js';
 import { makePrivateDirectory } from '../../system/make-folder.js';
+import { commandToType } from '../../text/advice.js';
 import {
   type BackedUpNode,
   type ConfigurationFile,

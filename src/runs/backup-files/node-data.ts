@@ -3,9 +3,9 @@ import type { Clock } from '../../async/clock.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { megabytes } from '../../quantities.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { readingFile } from '../../system/file-error.js';
+import { megabytes } from '../../text/quantities.js';
 import {
   appendScript,
   dataHome,

@@ -1,7 +1,7 @@
 import { CheckFailed } from '../../errors.js';
-import { megabytes } from '../../quantities.js';
 import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
 import { asOwnerArgv } from '../../ssh/sudo.js';
+import { megabytes } from '../../text/quantities.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { withTimeLimit } from '../engine/wait-until.js';
 

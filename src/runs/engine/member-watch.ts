@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { TagNeeded } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.js';
@@ -6,6 +5,7 @@ import { isStoppedByRun, mayStartDuringRun } from '../../cluster/runs/lock-recor
 import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { asUnknown } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import { findMajority, isOfMajority } from '../nodes/majority-side.js';
 import type { RunResult } from '../records/event.js';
 import type { Engine } from './engine.js';

@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { isReplaced } from '../../checks/survey/survey.js';
 import { isDrained } from '../../checks/views.js';
 import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
 import { hasTarget, type InstalledPackages, type PackageTarget } from '../../machines/packages/package-manager.js';
 import type { JobState } from '../../ssh/launcher.js';
+import { commandToType } from '../../text/advice.js';
 import { Paused } from './engine.js';
 import { jobName } from './job.js';
 import type { NodeContext } from './node-turn.js';

@@ -3,7 +3,7 @@ import { type Clock, suspendedMs } from '../../async/clock.js';
 import { commandOfRun, thisOwner } from '../../cluster/runs/lock-record.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import { CliError, FileError, UsageError } from '../../errors.js';
-import { hideInReport } from '../../hide-secrets.js';
+import { hideInReport } from '../../text/hide-secrets.js';
 import { lockOfOnlyNode } from '../lock/only-node.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import { runCommands } from '../progress/run-commands.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import type { Wording } from '../../checks/finding.js';
 import { newClusterErlang } from '../../checks/preflight/erlang.js';
 import { type RunFinding, toVerdicts, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
@@ -17,6 +16,7 @@ import {
   type Package,
   rabbitVersion,
 } from '../../machines/packages/package-manager.js';
+import { commandToType } from '../../text/advice.js';
 import type { PlanResult } from '../engine/procedure.js';
 import { packagesText } from '../progress/words.js';
 import { type Plan, withoutPackages } from '../records/plan.js';

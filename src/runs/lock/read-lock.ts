@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -15,6 +14,7 @@ import {
 } from '../../cluster/runs/lock-record.js';
 import { checkStored } from '../../cluster/runs/stored-version.js';
 import { type CliError, Unavailable } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import { discoverMembers } from '../nodes/open-run-nodes.js';
 import { ifUnreachable, mayBeUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import type { Clock } from '../../async/clock.js';
@@ -16,6 +15,7 @@ import {
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { storedVersion, UnreadableRecord } from '../../cluster/runs/stored-version.js';
 import { CliError, Locked } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import type { Plan } from '../records/plan.js';
 
 /** The lock methods that a run uses. */

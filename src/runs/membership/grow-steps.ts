@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { listQueues } from '../../api/queues.js';
 import { joinNames } from '../../checks/finding.js';
 import { isSyncing } from '../../checks/mirrors.js';
@@ -17,6 +16,7 @@ import { replacedNode } from '../../cluster/runs/run-options.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { counted } from '../../format/prose.js';
 import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
+import { commandToType } from '../../text/advice.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { Poll, PollAnswer } from '../engine/wait-until.js';

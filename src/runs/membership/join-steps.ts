@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { commandToType } from '../../advice.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { joinNames, messageOf, queueNames } from '../../checks/finding.js';
 import { cookieFindings } from '../../checks/preflight/joining-node.js';
@@ -13,6 +12,7 @@ import { CheckFailed, CliError } from '../../errors.js';
 import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
+import { commandToType } from '../../text/advice.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';

@@ -1,7 +1,7 @@
-import { commandToType, lines } from '../../advice.js';
 import { goneForGoodAdvice } from '../../checks/lost-majority.js';
 import { TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { atomOf } from '../steps/broker-calls.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { joinNames } from '../../checks/finding.js';
 import {
   blocksRemoval,
@@ -18,6 +17,7 @@ import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { commandToType } from '../../text/advice.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';

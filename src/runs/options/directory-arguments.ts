@@ -1,6 +1,6 @@
-import { commandToType } from '../../advice.js';
 import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
 import { UsageError } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import { type Action, actions } from './operation-flags.js';
 
 export interface DirectoryArguments {

@@ -11,8 +11,8 @@ import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.j
 import { UsageError } from '../../errors.js';
 import type { CommandTemplates } from '../../machines/packages/command.js';
 import { anyPackageSystem } from '../../machines/packages/package-systems.js';
-import { nearest } from '../../nearest.js';
 import { isWindows } from '../../system/platform.js';
+import { nearest } from '../../text/nearest.js';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

@@ -1,4 +1,3 @@
-import { commandToType, lines } from '../../advice.js';
 import { goneForGoodAdvice } from '../../checks/lost-majority.js';
 import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -7,6 +6,7 @@ import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { diagnose } from '../../diagnosis/diagnose.js';
 import { concernsCluster, explanation } from '../../diagnosis/incident.js';
 import { largestSide } from '../../diagnosis/sides.js';
+import { commandToType, lines } from '../../text/advice.js';
 
 /** The checks that only see that a joining or leaving node is down or apart. */
 const symptomChecks = ['newcomer', 'leaver', 'membership'];

@@ -13,7 +13,7 @@ import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { matchingNode } from '../../config/addresses.js';
 import { CliError, UsageError } from '../../errors.js';
-import { nearest } from '../../nearest.js';
+import { nearest } from '../../text/nearest.js';
 import type { PlanResult } from '../engine/procedure.js';
 import type { NodePlan } from '../records/plan.js';
 import { notePlugins } from './note-plugins.js';

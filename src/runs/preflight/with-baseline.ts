@@ -1,10 +1,10 @@
-import { lines } from '../../advice.js';
 import type { Queue } from '../../api/queues.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { type Baseline, takeBaseline } from '../../checks/survey/baseline.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, CliError } from '../../errors.js';
+import { lines } from '../../text/advice.js';
 import type { PlanResult } from '../engine/procedure.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
 

@@ -7,8 +7,8 @@ import {
   majorityOf,
 } from '../../checks/survey/queue-copies.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { joinFirst } from '../../first-few.js';
 import { counted } from '../../format/prose.js';
+import { joinFirst } from '../../text/first-few.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */

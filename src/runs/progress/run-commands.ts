@@ -1,5 +1,5 @@
-import { commandToType } from '../../advice.js';
 import { hasSubcommands } from '../../cluster/runs/run-kind.js';
+import { commandToType } from '../../text/advice.js';
 import type { RunCommands } from './renderer.js';
 
 /** How the user named the run. Where several runs can be open, the advice must name the same one. */

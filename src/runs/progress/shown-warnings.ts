@@ -1,7 +1,7 @@
 import { fstatSync } from 'node:fs';
 import { messageOf } from '../../checks/finding.js';
 import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import { hideSecrets } from '../../hide-secrets.js';
+import { hideSecrets } from '../../text/hide-secrets.js';
 import type { RunEvent } from '../records/event.js';
 
 /** Remembers the warnings that one command has printed. A blocker is never held back. */

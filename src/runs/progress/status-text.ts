@@ -1,12 +1,12 @@
-import { commandLine } from '../../advice.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import { type RunKind, runTitle } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';
-import { quoteWords } from '../../ssh/quote.js';
 import { isWindows } from '../../system/platform.js';
+import { commandLine } from '../../text/advice.js';
+import { quoteWords } from '../../text/quote.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
 import type { RunTexts } from './run-texts.js';

@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
 import { queueName } from '../../checks/finding.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
+import { commandToType } from '../../text/advice.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
 import { isMachineFailure } from '../nodes/unreachable.js';

@@ -1,7 +1,7 @@
-import { commandToType } from '../../advice.js';
 import { ownerOfListener, type PluginsAndListeners, readNodePlugins } from '../../checks/survey/node-plugins.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
+import { commandToType } from '../../text/advice.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { mirrorCritical } from '../../checks/mirrors.js';
 import { listLeaderlessQueues } from '../../checks/queues.js';
 import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
@@ -6,10 +5,11 @@ import { raisedAlarms } from '../../checks/resources.js';
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
-import { joinFirst } from '../../first-few.js';
 import { isSameInstance } from '../../machines/broker/broker-service.js';
 import { erlangRuntime } from '../../machines/packages/erlang-packages.js';
 import { comparePackageVersions, rabbitVersion } from '../../machines/packages/package-manager.js';
+import { commandToType } from '../../text/advice.js';
+import { joinFirst } from '../../text/first-few.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';

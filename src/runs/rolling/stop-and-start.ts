@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { explainFailedBoot } from '../../checks/failed-boot.js';
 import { readLogTail } from '../../checks/machine-inspection.js';
@@ -9,6 +8,7 @@ import { asUnknown, CheckFailed, CliError, type ErrorFacts, NotPermitted, Unavai
 import { slowBootWarning } from '../../machines/broker/boot-time.js';
 import { type BrokerProbe, brokerUnit, uncleanStop } from '../../machines/broker/broker-service.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { commandToType } from '../../text/advice.js';
 import { Paused } from '../engine/engine.js';
 import { jobName, runJob, stopFailedBroker } from '../engine/job.js';
 import { hasReachedPhase } from '../engine/node-facts.js';

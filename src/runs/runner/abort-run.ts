@@ -1,7 +1,7 @@
-import { commandToType, lines } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable, UsageError } from '../../errors.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { allowsUnreachedNode, type Engine, hintWithCommand, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';

@@ -8,7 +8,7 @@ import type { StreamColours } from '../../format/colours.js';
 import { shorten } from '../../format/prose.js';
 import type { Result, Sink } from '../../format/result.js';
 import { visible, visibleLines } from '../../format/visible.js';
-import { hideInReport, hideSecrets } from '../../hide-secrets.js';
+import { hideInReport, hideSecrets } from '../../text/hide-secrets.js';
 import type { RunConsole } from '../engine/engine.js';
 import type { NodeOperationSpec, OperationSpec } from '../engine/operation-spec.js';
 import { withStoppedNode } from '../lock/only-node.js';

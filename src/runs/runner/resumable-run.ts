@@ -1,9 +1,9 @@
-import { commandHere, commandInSh, commandToType } from '../../advice.js';
 import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
-import { hideSecrets } from '../../hide-secrets.js';
+import { commandHere, commandInSh, commandToType } from '../../text/advice.js';
+import { hideSecrets } from '../../text/hide-secrets.js';
 import type { Engine, RunConsole } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { lockedBy } from '../lock/run-lock.js';

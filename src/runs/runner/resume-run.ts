@@ -1,8 +1,8 @@
-import { commandToType } from '../../advice.js';
 import { messageOf } from '../../checks/finding.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';

@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { drainedNodes, viewFrom } from '../../checks/views.js';
 import { heartbeatIntervalMs, isDead, isDeadHere, type LockRecord, thisOwner } from '../../cluster/runs/lock-record.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CliError } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import type { RunConsole } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { hasTurns } from '../engine/procedure.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
 import { enableFlagsText } from '../../checks/features.js';
 import { messageOf } from '../../checks/finding.js';
@@ -7,6 +6,7 @@ import { riskyFlag } from '../../checks/old-queues.js';
 import { retainedLoss } from '../../checks/preflight/khepri.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import { allowsUnreachedNode, type Engine } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 import { mendOldQueues } from './mend-old-queues.js';

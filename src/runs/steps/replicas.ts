@@ -1,9 +1,9 @@
-import { commandToType } from '../../advice.js';
 import { synchroniseQueue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
 import type { Member } from '../../cluster/runs/member.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../advice.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import {
@@ -12,6 +11,7 @@ import {
 import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
+import { commandToType } from '../../text/advice.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 import { verdictEvent } from '../records/event.js';

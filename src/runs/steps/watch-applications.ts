@@ -1,4 +1,3 @@
-import { lines } from '../../advice.js';
 import { listLogFiles, readRefusals } from '../../checks/applications/read-refusals.js';
 import {
   continuesAfter,
@@ -15,6 +14,7 @@ import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { replacesQueues } from '../../cluster/runs/run-kind.js';
 import { asUnknown, CliError, Interrupted } from '../../errors.js';
+import { lines } from '../../text/advice.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { verdictEvent } from '../records/event.js';
 import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.js';

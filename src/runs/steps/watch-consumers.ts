@@ -15,7 +15,7 @@ import {
 } from '../../checks/survey/exposed-consumers.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../../errors.js';
-import { andMore } from '../../first-few.js';
+import { andMore } from '../../text/first-few.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { readNotes, writeNotes } from './application-notes.js';

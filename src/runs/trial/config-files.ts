@@ -1,4 +1,4 @@
-import { hideInBrokerOutput, isSecretSetting } from '../../hide-secrets.js';
+import { hideInBrokerOutput, isSecretSetting } from '../../text/hide-secrets.js';
 import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
 
 /** A configuration file that the trial's broker read. It may hold secrets. */

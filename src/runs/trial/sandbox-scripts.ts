@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { hostOf } from '../../config/addresses.js';
-import { quoteWord, quoteWords } from '../../ssh/quote.js';
 import { script } from '../../ssh/script.js';
+import { quoteWord, quoteWords } from '../../text/quote.js';
 import type { BrokerSetup } from './broker-setup.js';
 import type { ConfigFile } from './config-files.js';
 

@@ -1,4 +1,4 @@
-import { quoteWord } from '../quote.js';
+import { quoteWord } from '../../text/quote.js';
 import { script } from '../script.js';
 
 /** Starts the first line of stdout if that line names a mark. */

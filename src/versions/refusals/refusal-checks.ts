@@ -1,7 +1,7 @@
 // The longer checks of the table in refusals.ts.
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
-import { nearest } from '../../nearest.js';
+import { nearest } from '../../text/nearest.js';
 import { hasFeature, isInRange } from '../capabilities.js';
 import { policyKeys, queueArguments, requiredFields, type ValueRule } from './accepted-keys.js';
 

@@ -1,9 +1,9 @@
 // What each RabbitMQ version refuses in definitions. test/hosts/definition-refusals.test.ts tests the table against
 // real brokers.
 
-import { commandToType, migrationAdvice } from '../../advice.js';
 import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
+import { commandToType, migrationAdvice } from '../../text/advice.js';
 import { features, hasFeature, isInRange } from '../capabilities.js';
 import type { VersionRange } from './accepted-keys.js';
 import { checkLink } from './link-refusals.js';

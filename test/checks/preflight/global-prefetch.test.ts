@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { commandToType } from '../../../src/advice.js';
 import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
 import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
 import { withPrefetchWays } from '../../../src/checks/preflight/global-prefetch.js';
 import type { Verdict } from '../../../src/checks/preflight/verdict.js';
+import { commandToType } from '../../../src/text/advice.js';
 import { type Facts, member, survey, upgradeTo } from './surveys.js';
 
 const connected = {

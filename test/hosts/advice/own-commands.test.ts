@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../../src/ssh/quote.js';
+import { quoteWords } from '../../../src/text/quote.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import { removeSecondBroker, second, secondNode, secondPorts, secondStartArgv } from '../../lab/second-broker.js';
 import { until } from '../../lab/until.js';

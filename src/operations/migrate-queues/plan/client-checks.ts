@@ -1,4 +1,3 @@
-import { commandToType, settingCommands } from '../../../advice.js';
 import type { Consumer } from '../../../api/connections.js';
 import { defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.js';
 import { joinNames, type Subject } from '../../../checks/finding.js';
@@ -14,6 +13,7 @@ import {
 import type { Cluster } from '../../../cluster/cluster.js';
 import { listOf } from '../../../definitions/document.js';
 import { canRelaxUntyped, redeclarationOutcome, relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
+import { commandToType, settingCommands } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { about, advisingSelection, finding } from './findings.js';
 import { type MigrationSurvey, readSettings, type VhostSurvey } from './survey.js';

@@ -1,7 +1,7 @@
-import { commandToType } from '../../../advice.js';
 import type { ClusterNode } from '../../../api/nodes.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import { counted } from '../../../format/prose.js';
+import { commandToType } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { finding } from './findings.js';
 import { knownPart, measuringBytes, measuringPrefix } from './speed.js';

@@ -1,4 +1,3 @@
-import { commandToType, optionToAdd } from '../../../advice.js';
 import { withSettingsFile } from '../../../checks/preflight/advised-settings.js';
 import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.js';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
@@ -6,6 +5,7 @@ import type { Cluster } from '../../../cluster/cluster.js';
 import type { Override } from '../../../cluster/runs/run-options.js';
 import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.js';
 import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
+import { commandToType, optionToAdd } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
 import { canMeasure, clusterVerdicts } from './cluster-checks.js';

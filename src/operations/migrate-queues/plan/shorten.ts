@@ -2,8 +2,8 @@
 
 import { joinNames } from '../../../checks/finding.js';
 import { type Verdict, withAdvice } from '../../../checks/preflight/verdict.js';
-import { andMore } from '../../../first-few.js';
 import { counted } from '../../../format/prose.js';
+import { andMore } from '../../../text/first-few.js';
 import type { Backlog } from './speed.js';
 
 /** The most items that a list in the text has. */

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { commandToType } from '../../../advice.js';
 import { type ManagementApi, path } from '../../../api/management-api.js';
 import { publish } from '../../../api/messages.js';
 import { putParameter } from '../../../api/parameters.js';
@@ -12,6 +11,7 @@ import { type Clock, systemClock as clock } from '../../../async/clock.js';
 import { requestsAtOnce } from '../../../async/side-by-side.js';
 import { CheckFailed } from '../../../errors.js';
 import { waitUntil } from '../../../runs/engine/wait-until.js';
+import { commandToType } from '../../../text/advice.js';
 
 /** The cost of one move by a shovel into a quorum queue. The parts add up. */
 export interface Speed {

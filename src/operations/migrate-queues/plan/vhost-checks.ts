@@ -1,4 +1,3 @@
-import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { hasStaleMirror } from '../../../checks/mirrors.js';
@@ -9,6 +8,7 @@ import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js'
 import { type Change, droppableFeatures, featureOf } from '../../../queues/quorum/settings.js';
 import { limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { lengthLimitsOf, overflowInMove } from '../../../queues/rules/room.js';
+import { commandToType } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { clientFindings } from './client-checks.js';
 import { about, advisingSelection, finding, inVhost } from './findings.js';

@@ -1,4 +1,3 @@
-import { commandToType } from '../../../advice.js';
 import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
 import { flagsOf } from '../../../cluster/runs/command-line.js';
@@ -17,6 +16,7 @@ import {
   defaultQueueTypeToSet,
 } from '../../../queues/quorum/redeclaration.js';
 import { highDeliveryLimit } from '../../../queues/quorum/settings.js';
+import { commandToType } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { keptQueues } from './kept-queues.js';
 import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.js';

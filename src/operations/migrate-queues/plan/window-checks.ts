@@ -1,10 +1,10 @@
-import { commandToType } from '../../../advice.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { joinNames } from '../../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
 import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
+import { commandToType } from '../../../text/advice.js';
 import { about, advisingSelection, finding } from './findings.js';
 import { fallsIntoGap } from './kept-queues.js';
 import { isTemporary } from './record.js';

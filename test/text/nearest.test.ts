@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { jaro, nearest } from '../src/nearest.js';
-import { table } from './cli/world.js';
+import { jaro, nearest } from '../../src/text/nearest.js';
+import { table } from '../cli/world.js';
 
 /** The expected values come from Elixir's String.jaro_distance. */
 const likeness: readonly (readonly [string, string, number])[] = [

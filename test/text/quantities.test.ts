@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseThreshold } from '../src/config/health-thresholds.js';
-import { likelyMeaning, parseDuration, parsePercentage, parseSize, plainVersion } from '../src/quantities.js';
+import { parseThreshold } from '../../src/config/health-thresholds.js';
+import { likelyMeaning, parseDuration, parsePercentage, parseSize, plainVersion } from '../../src/text/quantities.js';
 
 const seeded = { seed: 5672, numRuns: 500 };
 const small = fc.nat(999);

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hideInLog } from '../src/cli/support/log-lines.js';
-import { Terminal } from '../src/cli/terminal.js';
-import { fieldsText } from '../src/definitions/differences.js';
-import { DataError } from '../src/errors.js';
-import { errorText } from '../src/format/error-text.js';
-import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../src/hide-secrets.js';
-import { errorLine } from '../src/output/print-output.js';
-import { planJson } from '../src/runs/progress/plan-text.js';
-import { run } from './cli/world.js';
+import { hideInLog } from '../../src/cli/support/log-lines.js';
+import { Terminal } from '../../src/cli/terminal.js';
+import { fieldsText } from '../../src/definitions/differences.js';
+import { DataError } from '../../src/errors.js';
+import { errorText } from '../../src/format/error-text.js';
+import { errorLine } from '../../src/output/print-output.js';
+import { planJson } from '../../src/runs/progress/plan-text.js';
+import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../../src/text/hide-secrets.js';
+import { run } from '../cli/world.js';
 
 const leak = /SEC|RET|83,69,67/;
 const pieces = [...'a1:@/?#%&"\'\\ ,$é€{}[]=+!', '://', '%40', '?password='];

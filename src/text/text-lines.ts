@@ -1,6 +1,6 @@
 // Line ends and size limits for the text that text-input.ts decodes. LF, CRLF and CR each end a line.
 import { isUtf8 } from 'node:buffer';
-import { DataError } from './errors.js';
+import { DataError } from '../errors.js';
 import { decodeChunks, decodeText, type TextSource } from './text-input.js';
 
 type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;

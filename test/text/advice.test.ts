@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { commandHere, commandOnMachine, commandToType, lines, setAdviceRoute } from '../src/advice.js';
-import { adviceRoute } from '../src/cli/connect.js';
-import type { GlobalFlags } from '../src/cli/flags/global.js';
-import { globalFlags } from '../src/cli/flags/global.js';
-import { emptyConfig } from '../src/config/config-file.js';
-import { emptyLayer } from '../src/config/layer.js';
-import { resolveSettings } from '../src/config/settings.js';
+import { adviceRoute } from '../../src/cli/connect.js';
+import type { GlobalFlags } from '../../src/cli/flags/global.js';
+import { globalFlags } from '../../src/cli/flags/global.js';
+import { emptyConfig } from '../../src/config/config-file.js';
+import { emptyLayer } from '../../src/config/layer.js';
+import { resolveSettings } from '../../src/config/settings.js';
+import { commandHere, commandOnMachine, commandToType, lines, setAdviceRoute } from '../../src/text/advice.js';
 
 afterEach(() => setAdviceRoute());
 

@@ -1,7 +1,6 @@
-import type { Container } from './ssh/container.js';
-import { quoteWords } from './ssh/quote.js';
-import { isWindows } from './system/platform.js';
-import { quoteForPowerShell, windowsLine, windowsOption } from './system/windows-words.js';
+import { isWindows } from '../system/platform.js';
+import { quoteForPowerShell, windowsLine, windowsOption } from '../system/windows-words.js';
+import { quoteWords } from './quote.js';
 
 /**
  * The options that selected the target of this invocation. Every suggested command repeats them, so that it reaches the
@@ -84,6 +83,19 @@ export function commandOnMachine(machine: string, argv: readonly string[]): stri
     return `in its ${engine.noun}: ${commandOnEngine(container, [...engine.execWords(container), ...argv])}`;
   }
   return commandLine(argv, `on ${machine.includes('@') ? `the machine of ${machine}` : machine}: `);
+}
+
+/** What advice reads of the `Container` in src/ssh/container.ts, which lies above this folder. */
+interface Container {
+  readonly name: string;
+  readonly cli: readonly string[];
+  readonly machine: { readonly name: string };
+  readonly engine: {
+    readonly noun: string;
+    readonly scheduler?: string;
+    execWords(container: Container): readonly string[];
+    remedies(name: string, state: object): { readonly stopped: readonly (readonly [string, (readonly string[])?])[] };
+  };
 }
 
 const containers = new Map<string, Container | undefined>();
