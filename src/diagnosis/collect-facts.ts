@@ -1,12 +1,12 @@
 import { path } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
-import { latestInLog, reasonInLog } from '../checks/boot-failures.js';
-import { readClusterId } from '../checks/cluster-id.js';
-import { explainContainer } from '../checks/container.js';
-import { explainFailedBoot } from '../checks/failed-boot.js';
-import { readLogTail } from '../checks/machine-inspection.js';
-import { staleNameIn } from '../checks/own-name.js';
+import { latestInLog, reasonInLog } from '../checks/facts/boot-failures.js';
+import { explainFailedBoot } from '../checks/facts/failed-boot.js';
+import { explainContainer } from '../checks/machine/container.js';
+import { readLogTail } from '../checks/machine/machine-inspection.js';
+import { staleNameIn } from '../checks/machine/own-name.js';
+import { readClusterId } from '../checks/nodes/cluster-id.js';
 import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';

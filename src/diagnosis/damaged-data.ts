@@ -1,4 +1,4 @@
-import { crashReasons } from '../checks/crash-reasons.js';
+import { crashReasons } from '../checks/facts/crash-reasons.js';
 import type { MachineFacts } from './facts.js';
 
 /** Says which Raft data the latest failed boot found damaged. A full disk or a wrong owner is no damage. */

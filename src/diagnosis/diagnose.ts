@@ -1,5 +1,5 @@
-import { isStrayId } from '../checks/cluster-id.js';
-import { goneForGoodAdvice, hasLostMajority } from '../checks/lost-majority.js';
+import { isStrayId } from '../checks/nodes/cluster-id.js';
+import { goneForGoodAdvice, hasLostMajority } from '../checks/nodes/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
 import { lines } from '../text/advice.js';

@@ -1,8 +1,8 @@
 // The problem, the evidence and the advice for a node that is stopped, waits, or fails to boot.
 
-import type { DeadContainer } from '../checks/container.js';
-import { goneForGoodAdvice } from '../checks/lost-majority.js';
-import type { StaleName } from '../checks/own-name.js';
+import type { DeadContainer } from '../checks/machine/container.js';
+import type { StaleName } from '../checks/machine/own-name.js';
+import { goneForGoodAdvice } from '../checks/nodes/lost-majority.js';
 import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
 import type { MachineFacts, NodeFacts } from './facts.js';
 import type { Incident } from './incident.js';

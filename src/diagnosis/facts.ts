@@ -1,5 +1,5 @@
-import type { DeadContainer } from '../checks/container.js';
-import type { StaleName } from '../checks/own-name.js';
+import type { DeadContainer } from '../checks/machine/container.js';
+import type { StaleName } from '../checks/machine/own-name.js';
 import type { LockRecord } from '../cluster/runs/lock-record.js';
 
 /** All that a diagnosis knows about one node. A part is absent if it could not be read. */

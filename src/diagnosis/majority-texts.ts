@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a cluster without a majority, and the nodes that it has given up.
 
-import { goneForGoodAdvice, lostMajorityMessage } from '../checks/lost-majority.js';
+import { goneForGoodAdvice, lostMajorityMessage } from '../checks/nodes/lost-majority.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
 import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
 import { hasBroker, type NodeFacts, runs, usesKhepri } from './facts.js';

@@ -1,6 +1,6 @@
 // The problem, the evidence and the advice for a node whose data, name or members are not those of its cluster.
 
-import { strayAdvice, strayMessage } from '../checks/cluster-id.js';
+import { strayAdvice, strayMessage } from '../checks/nodes/cluster-id.js';
 import { headOf, hostOf } from '../config/addresses.js';
 import { brokerUnit } from '../machines/broker/broker-service.js';
 import { commandOnMachine, commandToType, containerOfNode, lines } from '../text/advice.js';

@@ -1,11 +1,11 @@
 import { listNodes } from '../api/nodes.js';
-import { withDiskUse } from '../checks/disk-use.js';
 import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor-item.js';
+import { askEach, type NamedNode } from '../checks/facts/node-queries.js';
 import type { HealthFinding } from '../checks/finding.js';
-import { checkMemoryLimit } from '../checks/memory-limit.js';
-import { askEach, type NamedNode } from '../checks/node-queries.js';
-import { alarmFinding, clusterAlarms } from '../checks/resources.js';
-import { checkReportedVhosts, checkVhosts } from '../checks/vhosts.js';
+import { withDiskUse } from '../checks/machine/disk-use.js';
+import { checkMemoryLimit } from '../checks/machine/memory-limit.js';
+import { alarmFinding, clusterAlarms } from '../checks/nodes/resources.js';
+import { checkReportedVhosts, checkVhosts } from '../checks/nodes/vhosts.js';
 import type { Node } from '../cluster/cluster.js';
 import { figuresByTool } from '../status/node-figures.js';
 

@@ -1,7 +1,7 @@
-import type { InspectedNode } from '../checks/connectivity.js';
-import { areUsedUp, describeUsedUp } from '../checks/descriptors.js';
 import { type DoctorItem, failure, warning } from '../checks/doctor-item.js';
-import { readLogTail } from '../checks/machine-inspection.js';
+import type { InspectedNode } from '../checks/machine/connectivity.js';
+import { areUsedUp, describeUsedUp } from '../checks/machine/descriptors.js';
+import { readLogTail } from '../checks/machine/machine-inspection.js';
 import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
 import { ToolCannotConnect } from '../cluster/tool-connection.js';

@@ -3,7 +3,7 @@ import { listLogFiles, readClientLog } from '../checks/applications/read-refusal
 import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
 import { refusalAdvice } from '../checks/applications/refusal-advice.js';
 import { type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor-item.js';
-import { askEach } from '../checks/node-queries.js';
+import { askEach } from '../checks/facts/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
 import { commandToType, lines } from '../text/advice.js';

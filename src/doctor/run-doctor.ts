@@ -1,6 +1,4 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/connectivity.js';
-import { describeLogs } from '../checks/disk-use.js';
 import {
   type Branch,
   type DoctorItem,
@@ -9,9 +7,11 @@ import {
   firstFailure,
   skipped,
 } from '../checks/doctor-item.js';
-import { checkMachine } from '../checks/machine.js';
-import { inspectMachine } from '../checks/machine-inspection.js';
-import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/snapshot.js';
+import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/facts/snapshot.js';
+import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/machine/connectivity.js';
+import { describeLogs } from '../checks/machine/disk-use.js';
+import { checkMachine } from '../checks/machine/machine.js';
+import { inspectMachine } from '../checks/machine/machine-inspection.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import { findRealName } from '../cluster/real-name.js';

@@ -1,7 +1,7 @@
-import { withDeadReplicas } from '../checks/dead-replicas.js';
+import type { Snapshot } from '../checks/facts/snapshot.js';
 import { type CheckName, type HealthFinding, namesOf, subjectsNamed, worstOf } from '../checks/finding.js';
-import { hangs } from '../checks/reach.js';
-import type { Snapshot } from '../checks/snapshot.js';
+import { hangs } from '../checks/nodes/reach.js';
+import { withDeadReplicas } from '../checks/queues/dead-replicas.js';
 import { askHttp, collectFacts, type HttpAnswer } from '../diagnosis/collect-facts.js';
 import { diagnose } from '../diagnosis/diagnose.js';
 import { type NodeFacts, usesKhepri } from '../diagnosis/facts.js';

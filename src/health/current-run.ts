@@ -1,7 +1,7 @@
 import { listGlobalParameters } from '../api/parameters.js';
 import { asRecord } from '../api/shapes.js';
+import { answering, membersOf, type NodeAnswers, noView } from '../checks/facts/snapshot.js';
 import type { HealthFinding } from '../checks/finding.js';
-import { answering, membersOf, type NodeAnswers, noView } from '../checks/snapshot.js';
 import {
   heartbeatIntervalMs,
   isDeadHere,

@@ -1,5 +1,5 @@
+import { answering, membersOf, type NodeAnswers } from '../checks/facts/snapshot.js';
 import type { HealthFinding } from '../checks/finding.js';
-import { answering, membersOf, type NodeAnswers } from '../checks/snapshot.js';
 import { type GivenUp, readGivenUp } from '../cluster/runs/given-up.js';
 import { givenUpParameter } from '../cluster/runs/lock-record.js';
 import { hasBroker, type NodeFacts } from '../diagnosis/facts.js';

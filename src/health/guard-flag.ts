@@ -1,6 +1,6 @@
 import type { FeatureFlag } from '../api/feature-flags.js';
 import { listNodes } from '../api/nodes.js';
-import { messageOf } from '../checks/finding.js';
+import { askEach } from '../checks/facts/node-queries.js';
 import {
   askToolAboutFlags,
   type FlagMember,
@@ -8,9 +8,9 @@ import {
   fromRow,
   khepriObstacle,
   readFlagMembers,
-} from '../checks/flag-guard.js';
-import { askEach } from '../checks/node-queries.js';
-import { enablesRiskyFlag, judgeRiskyFlag, mayHaveOldQueues } from '../checks/old-queues.js';
+} from '../checks/features/flag-guard.js';
+import { enablesRiskyFlag, judgeRiskyFlag, mayHaveOldQueues } from '../checks/features/old-queues.js';
+import { messageOf } from '../checks/finding.js';
 import { mayServeMqtt, retainedLoss } from '../checks/preflight/khepri.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';

@@ -1,7 +1,7 @@
 import { listVhostLimits } from '../api/limits.js';
+import { firstNode } from '../checks/facts/node-queries.js';
+import type { Snapshot } from '../checks/facts/snapshot.js';
 import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../checks/finding.js';
-import { firstNode } from '../checks/node-queries.js';
-import type { Snapshot } from '../checks/snapshot.js';
 import { commandsWithoutLock } from '../cluster/runs/migration-objects.js';
 import { replacesQueues } from '../cluster/runs/run-kind.js';
 import { commandToType, lines } from '../text/advice.js';

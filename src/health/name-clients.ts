@@ -1,5 +1,5 @@
+import { answering, type Snapshot } from '../checks/facts/snapshot.js';
 import type { CheckName, HealthFinding } from '../checks/finding.js';
-import { answering, type Snapshot } from '../checks/snapshot.js';
 import { asUnknown } from '../errors.js';
 import {
   type Client,

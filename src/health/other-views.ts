@@ -1,5 +1,5 @@
+import { answering, membersOf, type NodeAnswers, ownView } from '../checks/facts/snapshot.js';
 import { checkNames, notChecked, type Outcome, outcome } from '../checks/finding.js';
-import { answering, membersOf, type NodeAnswers, ownView } from '../checks/snapshot.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { askHttp, askRuntime } from '../diagnosis/collect-facts.js';
 import { asUnknown } from '../errors.js';

@@ -1,3 +1,4 @@
+import { type AnsweringNode, noView } from '../checks/facts/snapshot.js';
 import {
   type CheckName,
   checkNames,
@@ -9,8 +10,7 @@ import {
   type Outcome,
   worstOf,
 } from '../checks/finding.js';
-import { noteNames } from '../checks/policy-ties.js';
-import { type AnsweringNode, noView } from '../checks/snapshot.js';
+import { noteNames } from '../checks/topology/policy-ties.js';
 import { hideInReport } from '../text/hide-secrets.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
 import type { RunUnderWay } from './current-run.js';

@@ -1,7 +1,7 @@
 import type { Queue } from '../api/queues.js';
 import { systemClock } from '../async/clock.js';
 import { checkNames, type Level, type Thresholds } from '../checks/finding.js';
-import { findPolicyTies, markPolicies } from '../checks/policy-ties.js';
+import { findPolicyTies, markPolicies } from '../checks/topology/policy-ties.js';
 import type { Cluster } from '../cluster/cluster.js';
 import {
   resolveThreshold,

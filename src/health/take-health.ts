@@ -1,20 +1,7 @@
 import { ProxyFailed } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { checkCertificates } from '../checks/certificates.js';
-import { checkClocks } from '../checks/clock.js';
-import { checkClusterIds } from '../checks/cluster-id.js';
-import { withDiskUse } from '../checks/disk-use.js';
-import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features.js';
-import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
-import { checkFederation, checkShovels } from '../checks/links.js';
-import { checkListeners } from '../checks/listeners.js';
-import { checkMembership } from '../checks/membership.js';
-import { checkMemoryLimits } from '../checks/memory-limit.js';
-import { hiddenVhosts } from '../checks/missing-data.js';
-import { eachNode } from '../checks/node-queries.js';
-import { checkNamedQueues, checkQueues, type NamedQueues } from '../checks/queues.js';
-import { checkMetadataStore, checkQuorumOfNodes } from '../checks/quorum.js';
-import { checkChurn, checkResources } from '../checks/resources.js';
+import { hiddenVhosts } from '../checks/facts/missing-data.js';
+import { eachNode } from '../checks/facts/node-queries.js';
 import {
   answering,
   askedDirectly,
@@ -24,10 +11,23 @@ import {
   notAsked,
   rowOf,
   type Snapshot,
-} from '../checks/snapshot.js';
-import { checkUnroutable } from '../checks/unroutable.js';
-import { checkVersions } from '../checks/versions.js';
-import { checkVhostsOfCluster, withVhostsFirst } from '../checks/vhosts.js';
+} from '../checks/facts/snapshot.js';
+import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features/features.js';
+import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
+import { checkClocks } from '../checks/machine/clock.js';
+import { withDiskUse } from '../checks/machine/disk-use.js';
+import { checkMemoryLimits } from '../checks/machine/memory-limit.js';
+import { checkCertificates } from '../checks/nodes/certificates.js';
+import { checkClusterIds } from '../checks/nodes/cluster-id.js';
+import { checkListeners } from '../checks/nodes/listeners.js';
+import { checkMembership } from '../checks/nodes/membership.js';
+import { checkChurn, checkResources } from '../checks/nodes/resources.js';
+import { checkVersions } from '../checks/nodes/versions.js';
+import { checkVhostsOfCluster, withVhostsFirst } from '../checks/nodes/vhosts.js';
+import { checkNamedQueues, checkQueues, type NamedQueues } from '../checks/queues/queues.js';
+import { checkMetadataStore, checkQuorumOfNodes } from '../checks/queues/quorum.js';
+import { checkFederation, checkShovels } from '../checks/topology/links.js';
+import { checkUnroutable } from '../checks/topology/unroutable.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import type { GivenUp } from '../cluster/runs/given-up.js';

@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../api/nodes.js';
-import { statisticsOff } from '../checks/missing-data.js';
-import type { NodeAnswers } from '../checks/snapshot.js';
-import { withPartitions } from '../checks/views.js';
+import { statisticsOff } from '../checks/facts/missing-data.js';
+import type { NodeAnswers } from '../checks/facts/snapshot.js';
+import { withPartitions } from '../checks/facts/views.js';
 import { CliError, Interrupted } from '../errors.js';
 import { figuresByTool } from '../status/node-figures.js';
 

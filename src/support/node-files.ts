@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { printJson } from '../api/json.js';
 import { path } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
-import { askNodeToolOrThrow } from '../checks/node-queries.js';
+import { askNodeToolOrThrow } from '../checks/facts/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, CliError, Interrupted } from '../errors.js';
 import { readContainerLog, readPreviousLog } from '../machines/containers/container-log.js';

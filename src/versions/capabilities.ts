@@ -175,7 +175,7 @@ export const features = {
   rebalance_of_streams: { since: '4.0.0' },
   // The settings that permit them, and log entries about their use.
   deprecated_features: { since: '3.13.0' },
-  // See src/checks/old-queues.ts. Its script has the same boundary.
+  // See src/checks/features/old-queues.ts. Its script has the same boundary.
   flag_can_ruin_old_queues: { since: '4.1.0' },
   flag_rabbitmq_4_0_0: { since: '4.0.0' },
   // After the plugin rabbitmq_amqp1_0, a node must have restarted with the flag rabbitmq_4.0.0.

@@ -1,6 +1,6 @@
 import type { ClusterNode } from '../api/nodes.js';
+import { hiddenVhostsReason, statisticsOff } from '../checks/facts/missing-data.js';
 import { joinNames } from '../checks/finding.js';
-import { hiddenVhostsReason, statisticsOff } from '../checks/missing-data.js';
 import type { GapRecord } from './record.js';
 import type { Statistics } from './requests.js';
 

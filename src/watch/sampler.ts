@@ -2,7 +2,7 @@ import type { ManagementApi } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Clock } from '../async/clock.js';
 import { onAbort } from '../async/on-abort.js';
-import { hiddenVhosts } from '../checks/missing-data.js';
+import { hiddenVhosts } from '../checks/facts/missing-data.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
 import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.js';

@@ -6,7 +6,7 @@ import { importsOf, parsed, sourceFiles } from './source-imports.js';
 export const sample = '3';
 
 export interface Advised {
-  /** `src/checks/reach.ts:66`. */
+  /** `src/checks/nodes/reach.ts:66`. */
   readonly place: string;
   /** There are several names if the source chooses one: `isStream ? 'add_replica' : 'add_member'`. */
   readonly command: readonly string[];

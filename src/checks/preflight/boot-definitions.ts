@@ -16,7 +16,6 @@ import { hasFeature } from '../../versions/capabilities.js';
 import { settingsOf } from '../../versions/config-settings.js';
 import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import { joinNames } from '../finding.js';
-import { bindingName, sourceTypeAdder } from '../live-definitions.js';
 import {
   type BootingNode,
   type BootSurvey,
@@ -25,6 +24,7 @@ import {
   surveyBootDefinitions,
 } from '../survey/boot-definitions.js';
 import { pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { bindingName, sourceTypeAdder } from '../topology/live-definitions.js';
 import { isPermitted } from './features.js';
 import {
   answeringMembers,

@@ -1,10 +1,10 @@
 import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { changedDefinitions } from '../changed-definitions.js';
+import { askEach } from '../facts/node-queries.js';
 import { joinNames } from '../finding.js';
-import { askEach } from '../node-queries.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
+import { changedDefinitions } from '../topology/changed-definitions.js';
 import { clientChangesBetween, findAffectedClients } from '../upgrade/clients.js';
 import { judgeDeclarations } from '../upgrade/declarations.js';
 import { finding, overridable } from '../upgrade/findings.js';

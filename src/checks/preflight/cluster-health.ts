@@ -4,13 +4,16 @@ import { asUnknown } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasKhepri } from '../../versions/khepri.js';
-import { compareClusterIds } from '../cluster-id.js';
-import { checkDeadReplicas, withDeadReplicas } from '../dead-replicas.js';
+import { viewFrom } from '../facts/views.js';
 import { type HealthFinding, joinNames, namesOf, queueName, queueNames, queueSubjects } from '../finding.js';
-import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../lost-majority.js';
-import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../membership.js';
-import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../mirrors.js';
-import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues.js';
+import { compareClusterIds } from '../nodes/cluster-id.js';
+import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../nodes/lost-majority.js';
+import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.js';
+import { alarmFinding, clusterAlarms } from '../nodes/resources.js';
+import { checkVhosts } from '../nodes/vhosts.js';
+import { checkDeadReplicas, withDeadReplicas } from '../queues/dead-replicas.js';
+import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queues/mirrors.js';
+import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues/queues.js';
 import {
   type CriticalQueue,
   checkMetadataStore,
@@ -18,14 +21,11 @@ import {
   initialSyncPending,
   metadataGroupProblem,
   metadataStoreFinding,
-} from '../quorum.js';
-import { replicaAdvice } from '../replica-commands.js';
-import { alarmFinding, clusterAlarms } from '../resources.js';
+} from '../queues/quorum.js';
+import { replicaAdvice } from '../queues/replica-commands.js';
 import { isUnreplicated } from '../survey/exposed-consumers.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
 import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.js';
-import { checkVhosts } from '../vhosts.js';
-import { viewFrom } from '../views.js';
 import {
   answeringMembers,
   asBlocker,

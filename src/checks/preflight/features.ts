@@ -9,6 +9,7 @@ import { commandToType, lines, migrationAdvice } from '../../text/advice.js';
 import { lastWithMirrors } from '../../versions/capabilities.js';
 import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
 import { deniedSince, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';
+import { askEach } from '../facts/node-queries.js';
 import {
   checkStableFlags,
   enableFlagsText,
@@ -17,10 +18,9 @@ import {
   type LoggedFeature,
   loggedFeatures,
   reportedFeatures,
-} from '../features.js';
+} from '../features/features.js';
+import { judgeRiskyFlag, mayHaveOldQueues } from '../features/old-queues.js';
 import { type HealthFinding, joinNames, queueName } from '../finding.js';
-import { askEach } from '../node-queries.js';
-import { judgeRiskyFlag, mayHaveOldQueues } from '../old-queues.js';
 import {
   type MemberSurvey,
   pendingMembers,

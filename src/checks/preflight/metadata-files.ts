@@ -1,6 +1,6 @@
 import { hasKhepri } from '../../versions/khepri.js';
-import { askForMetadataFiles, deletedMetadata } from '../metadata-files.js';
-import { askEach } from '../node-queries.js';
+import { askEach } from '../facts/node-queries.js';
+import { askForMetadataFiles, deletedMetadata } from '../machine/metadata-files.js';
 import { pendingMembers } from '../survey/survey.js';
 import { type Check, membersWith, notChecked, type RunFinding, toVerdicts } from './verdict.js';
 

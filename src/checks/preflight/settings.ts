@@ -6,7 +6,7 @@ import { pluginsOf } from '../../versions/config-rules.js';
 import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { entersSpan } from '../../versions/upgrade-path.js';
-import type { NamedNode } from '../node-queries.js';
+import type { NamedNode } from '../facts/node-queries.js';
 import {
   type MemberSurvey,
   pendingMembers,

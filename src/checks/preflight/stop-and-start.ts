@@ -3,7 +3,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { commandToType } from '../../text/advice.js';
 import { joinNames, queueNames, queueSubjects } from '../finding.js';
-import { compareViews } from '../membership.js';
+import { compareViews } from '../nodes/membership.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
 import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
 import { metadataFiles } from './metadata-files.js';

@@ -2,8 +2,8 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { lines } from '../../text/advice.js';
 import { type Feature, hasFeature } from '../../versions/capabilities.js';
+import { askEach } from '../facts/node-queries.js';
 import { type HealthFinding, messageOf, namesOf, type RunFinding } from '../finding.js';
-import { askEach } from '../node-queries.js';
 import type { MemberSurvey, Survey } from '../survey/survey.js';
 
 export type { RunFinding };

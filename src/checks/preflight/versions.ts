@@ -14,6 +14,7 @@ import {
   type PathFacts,
 } from '../../versions/upgrade-path.js';
 import { joinNames } from '../finding.js';
+import { distinctVersions } from '../nodes/versions.js';
 import {
   type MemberSurvey,
   pendingMembers,
@@ -24,7 +25,6 @@ import {
 } from '../survey/survey.js';
 import { finding } from '../upgrade/findings.js';
 import { judgePath, unknownSeriesOverride } from '../upgrade/path.js';
-import { distinctVersions } from '../versions.js';
 import { type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** All members run one version or, in a half-done upgrade, the source and target versions. */

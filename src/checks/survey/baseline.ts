@@ -8,8 +8,8 @@ import { asUnknown } from '../../errors.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
 import { countMessages, totalMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { hasStaleMirror, syncsAutomatically } from '../mirrors.js';
-import { isLeaderless } from '../queues.js';
+import { hasStaleMirror, syncsAutomatically } from '../queues/mirrors.js';
+import { isLeaderless } from '../queues/queues.js';
 
 /** The state of the cluster before the run, for the final verification. */
 export interface Baseline {

@@ -9,7 +9,7 @@ import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
-import { isApplicationRunning, type LocalClusterView, readLocalView } from '../views.js';
+import { isApplicationRunning, type LocalClusterView, readLocalView } from '../facts/views.js';
 import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.js';
 import { requireAllVhosts } from './queue-survey.js';
 import type { MemberSurvey } from './survey.js';

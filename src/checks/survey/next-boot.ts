@@ -6,7 +6,7 @@ import { CheckFailed } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import type { Setting } from '../../versions/config-settings.js';
-import type { NamedNode } from '../node-queries.js';
+import type { NamedNode } from '../facts/node-queries.js';
 
 /** Where a broker looks for its settings, and what is there. */
 export interface SettingsOnNode {

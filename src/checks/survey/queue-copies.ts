@@ -2,7 +2,7 @@ import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { withOmittedQueues } from '../../queues/omitted-queues.js';
 import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
-import { runsWith } from '../node-queries.js';
+import { runsWith } from '../facts/node-queries.js';
 import { needsMajority, type Survey } from './survey.js';
 
 /** A queue or stream and the nodes that have a copy of it. */

@@ -6,7 +6,7 @@ import { CliError, Interrupted, NotPermitted } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
 import { lacksReplicas, listsMirrors, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../missing-data.js';
+import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.js';
 import { queueKey } from './queue-copies.js';
 
 /**

@@ -1,7 +1,7 @@
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';
-import { isApplicationRunning } from '../views.js';
+import { isApplicationRunning } from '../facts/views.js';
 import { readStoppedMachine, type StoppedMachine, type StopRecord } from './stopped-machine.js';
 
 /** A node and the facts from its machine. `machine` is undefined if it is unreachable. */

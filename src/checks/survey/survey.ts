@@ -18,8 +18,8 @@ import {
 } from '../../machines/packages/package-manager.js';
 import { partitionHandlingOf, type Setting, settingsOf } from '../../versions/config-settings.js';
 import { hasKhepri } from '../../versions/khepri.js';
-import type { ObjectFilter } from '../features.js';
-import { distinctVersions } from '../versions.js';
+import type { ObjectFilter } from '../features/features.js';
+import { distinctVersions } from '../nodes/versions.js';
 import { joinFiles, nextBootFiles, type SettingsOnNode } from './next-boot.js';
 
 /** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */

@@ -14,7 +14,7 @@ import type { InstalledPackages } from '../../machines/packages/package-manager.
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { figuresByTool } from '../../status/node-figures.js';
-import { withPartitions } from '../views.js';
+import { withPartitions } from '../facts/views.js';
 import { chooseErlang } from './erlang-choice.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode, withFile } from './next-boot.js';
 import { surveyQueues } from './queue-survey.js';

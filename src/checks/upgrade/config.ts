@@ -12,8 +12,8 @@ import {
 } from '../../versions/config-rules.js';
 import { type Setting, settingsOf } from '../../versions/config-settings.js';
 import { entersSpan, type VersionSpan } from '../../versions/upgrade-path.js';
+import { fromOverview } from '../features/flag-guard.js';
 import type { RunFinding } from '../finding.js';
-import { fromOverview } from '../flag-guard.js';
 import { finding } from './findings.js';
 
 /** Returns the finding about `subject`. Its text ends with the source. */

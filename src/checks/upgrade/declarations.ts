@@ -1,8 +1,8 @@
 import type { Fields } from '../../api/definitions.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { findNewRefusals, type Refusal } from '../../versions/refusals/refusals.js';
-import type { ObjectFilter } from '../features.js';
-import { judgeDefinitions, refusableKinds } from '../live-definitions.js';
+import type { ObjectFilter } from '../features/features.js';
+import { judgeDefinitions, refusableKinds } from '../topology/live-definitions.js';
 import { levelOfUse } from './deprecations.js';
 import type { Severity } from './findings.js';
 import type { Hop } from './path.js';

@@ -2,7 +2,7 @@
 node=$1
 . machines/broker/scripts/locate-broker.sh
 . machines/broker/scripts/cookie-in-use.sh
-. checks/scripts/own-name.sh
+. checks/machine/scripts/own-name.sh
 locate_own_broker
 print_own_name
 data=$data_dir

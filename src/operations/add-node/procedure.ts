@@ -1,4 +1,4 @@
-import { type Disagreement, disagreementFinding, majorityOf } from '../../checks/membership.js';
+import { type Disagreement, disagreementFinding, majorityOf } from '../../checks/nodes/membership.js';
 import { membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks, ramSupport } from '../../checks/preflight/joining-node.js';
 import { reach } from '../../checks/preflight/reach.js';

@@ -1,7 +1,7 @@
 import { channelItems } from '../../api/connections.js';
 import { asRecord } from '../../api/shapes.js';
+import { statisticsOff } from '../../checks/facts/missing-data.js';
 import type { Subject } from '../../checks/finding.js';
-import { statisticsOff } from '../../checks/missing-data.js';
 import { prefetchChoices } from '../../checks/preflight/global-prefetch.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import {

@@ -1,8 +1,8 @@
 import { getListeners } from '../../api/overview.js';
-import { enableFlagsText } from '../../checks/features.js';
+import { enableFlagsText } from '../../checks/features/features.js';
+import { khepriObstacle } from '../../checks/features/flag-guard.js';
+import { mayHaveOldQueues, uncheckedText } from '../../checks/features/old-queues.js';
 import { joinNames, messageOf, type Subject } from '../../checks/finding.js';
-import { khepriObstacle } from '../../checks/flag-guard.js';
-import { mayHaveOldQueues, uncheckedText } from '../../checks/old-queues.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { isKhepri, judgeFlags, judgeRamNodes, khepriOffText } from '../../checks/upgrade/cluster.js';
 import { withDelayedPlugin } from '../../checks/upgrade/config.js';

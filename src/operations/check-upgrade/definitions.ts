@@ -1,10 +1,10 @@
 import { consumerItems } from '../../api/connections.js';
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
-import { changedDefinitions } from '../../checks/changed-definitions.js';
 import type { Subject } from '../../checks/finding.js';
-import { type LiveObject, singular } from '../../checks/live-definitions.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
+import { changedDefinitions } from '../../checks/topology/changed-definitions.js';
+import { type LiveObject, singular } from '../../checks/topology/live-definitions.js';
 import { judgeDeclarations } from '../../checks/upgrade/declarations.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { firstVersionWith } from '../../versions/capabilities.js';

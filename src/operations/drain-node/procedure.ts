@@ -1,4 +1,5 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { drainedNodes, isDrained } from '../../checks/facts/views.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
 import {
   alarms,
@@ -16,7 +17,6 @@ import { inContainers, reach } from '../../checks/preflight/reach.js';
 import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, NodeProgress, Survey } from '../../checks/survey/survey.js';
-import { drainedNodes, isDrained } from '../../checks/views.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { asUnknown, CliError } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';

@@ -1,4 +1,4 @@
-import { runsWith } from '../../checks/node-queries.js';
+import { runsWith } from '../../checks/facts/node-queries.js';
 import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
 import { asUnknown } from '../../errors.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';

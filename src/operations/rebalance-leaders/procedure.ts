@@ -1,9 +1,9 @@
 import { printJson } from '../../api/json.js';
 import { listQueueRecords, rebalanceLeaders } from '../../api/queues.js';
 import { type Clock, systemClock } from '../../async/clock.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../../checks/missing-data.js';
-import { askNodeToolOrThrow } from '../../checks/node-queries.js';
-import { drainedNodes, viewFrom } from '../../checks/views.js';
+import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.js';
+import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
+import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.js';

@@ -1,6 +1,5 @@
 import { posix } from 'node:path';
 import { listNodes } from '../../api/nodes.js';
-import { isStreamCoordinator, listDeadReplicas } from '../../checks/dead-replicas.js';
 import { joinNames, queueSubjects } from '../../checks/finding.js';
 import { membership } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
@@ -13,6 +12,7 @@ import {
   toVerdicts,
   uncheckedBlocker,
 } from '../../checks/preflight/verdict.js';
+import { isStreamCoordinator, listDeadReplicas } from '../../checks/queues/dead-replicas.js';
 import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import {
   copiesIn,

@@ -1,4 +1,4 @@
-import { isApplicationRunning } from '../../checks/views.js';
+import { isApplicationRunning } from '../../checks/facts/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';

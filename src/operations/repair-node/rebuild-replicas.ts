@@ -1,9 +1,9 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
 
-import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/dead-replicas.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
+import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/queues/dead-replicas.js';
 import {
   isOnlyOn,
   listRecordedCopies,

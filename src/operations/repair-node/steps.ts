@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
+import { isApplicationRunning } from '../../checks/facts/views.js';
 import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
-import { isApplicationRunning } from '../../checks/views.js';
 import { withOwnExport } from '../../cluster/export-fallback.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
+import { isApplicationRunning } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
-import { isApplicationRunning } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Defect, Interrupted, TimedOut } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';

@@ -1,5 +1,6 @@
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
+import { viewFrom } from '../../checks/facts/views.js';
 import { membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.js';
@@ -19,7 +20,6 @@ import {
   queueKey,
 } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
-import { viewFrom } from '../../checks/views.js';
 import { planParameter } from '../../cluster/runs/lock-record.js';
 import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';

@@ -1,5 +1,5 @@
 import { errorWithHint } from '../../checks/finding.js';
-import { clusterAlarms } from '../../checks/resources.js';
+import { clusterAlarms } from '../../checks/nodes/resources.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
 import { Paused } from '../../runs/engine/engine.js';

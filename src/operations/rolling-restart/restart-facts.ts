@@ -1,4 +1,4 @@
-import { viewFrom } from '../../checks/views.js';
+import { viewFrom } from '../../checks/facts/views.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { brokerUnit } from '../../machines/broker/broker-service.js';

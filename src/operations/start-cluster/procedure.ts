@@ -1,10 +1,10 @@
 import { deleteGlobalParameter } from '../../api/parameters.js';
-import { explainFailedBoot } from '../../checks/failed-boot.js';
-import { readLogTail } from '../../checks/machine-inspection.js';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
+import { isApplicationRunning, readLocalView } from '../../checks/facts/views.js';
+import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import { forceBootWarning, startChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.js';
 import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { isApplicationRunning, readLocalView } from '../../checks/views.js';
 import { lockParameter, planParameter } from '../../cluster/runs/lock-record.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { CheckFailed, CliError, Interrupted, TimedOut } from '../../errors.js';

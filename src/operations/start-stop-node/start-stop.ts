@@ -1,13 +1,13 @@
 import { printJson } from '../../api/json.js';
 import { stopwatch, systemClock } from '../../async/clock.js';
-import { explainFailedBoot } from '../../checks/failed-boot.js';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
+import { isApplicationRunning } from '../../checks/facts/views.js';
 import { joinNames, messageOf, queueName } from '../../checks/finding.js';
-import { readLogTail } from '../../checks/machine-inspection.js';
-import { deletedMetadata } from '../../checks/metadata-files.js';
+import { readLogTail } from '../../checks/machine/machine-inspection.js';
+import { deletedMetadata } from '../../checks/machine/metadata-files.js';
 import { federation } from '../../checks/preflight/federation.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
-import { type CriticalQueue, quorumCritical, quorumCriticalByTool } from '../../checks/quorum.js';
-import { isApplicationRunning } from '../../checks/views.js';
+import { type CriticalQueue, quorumCritical, quorumCriticalByTool } from '../../checks/queues/quorum.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { mayStartDuringRun } from '../../cluster/runs/lock-record.js';
 import type { Member } from '../../cluster/runs/member.js';

@@ -1,9 +1,9 @@
+import { viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
 import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
 import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import type { StopRecord } from '../../checks/survey/stopped-machine.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
-import { viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { thisOwner } from '../../cluster/runs/lock-record.js';
 import { asUnknown } from '../../errors.js';
 import {

@@ -1,5 +1,5 @@
+import { isApplicationRunning } from '../../checks/facts/views.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { isApplicationRunning } from '../../checks/views.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError } from '../../errors.js';
 import { isDown } from '../../machines/broker/broker-service.js';

@@ -1,6 +1,6 @@
-import { askNodeToolOrThrow } from '../../checks/node-queries.js';
+import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
+import { raisedAlarms } from '../../checks/nodes/resources.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
-import { raisedAlarms } from '../../checks/resources.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { type CountedQueue, totalMessages } from '../../queues/message-counts.js';

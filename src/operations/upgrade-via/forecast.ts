@@ -1,8 +1,8 @@
 // Predicts what the survey of each hop will find, so that today's plan can run the checks of later hops.
 
+import { distinctVersions } from '../../checks/nodes/versions.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
 import { planPackages, takeSurvey } from '../../checks/survey/take-survey.js';
-import { distinctVersions } from '../../checks/versions.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

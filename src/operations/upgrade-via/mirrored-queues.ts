@@ -3,7 +3,7 @@
 import { printJson } from '../../api/json.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import type { ObjectFilter } from '../../checks/features.js';
+import type { ObjectFilter } from '../../checks/features/features.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';

@@ -1,6 +1,6 @@
 import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
-import type { ObjectFilter } from '../../checks/features.js';
-import { khepriProblem } from '../../checks/flag-guard.js';
+import type { ObjectFilter } from '../../checks/features/features.js';
+import { khepriProblem } from '../../checks/features/flag-guard.js';
 import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';

@@ -1,7 +1,7 @@
 // A node reads the relaxed check at each declaration, so it needs no restart. Its file serves the later starts.
 
+import type { NamedNode } from '../../checks/facts/node-queries.js';
 import { joinNames } from '../../checks/finding.js';
-import type { NamedNode } from '../../checks/node-queries.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

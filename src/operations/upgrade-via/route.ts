@@ -1,5 +1,5 @@
-import { askEach, type NamedNode, runningVersion } from '../../checks/node-queries.js';
-import { distinctVersions } from '../../checks/versions.js';
+import { askEach, type NamedNode, runningVersion } from '../../checks/facts/node-queries.js';
+import { distinctVersions } from '../../checks/nodes/versions.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isRelease, rabbitVersion } from '../../machines/packages/package-manager.js';
 import { availableVersions } from '../../machines/packages/package-systems.js';

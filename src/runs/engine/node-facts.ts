@@ -1,5 +1,5 @@
+import { isDrained } from '../../checks/facts/views.js';
 import { isReplaced } from '../../checks/survey/survey.js';
-import { isDrained } from '../../checks/views.js';
 import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
 import { hasTarget, type InstalledPackages, type PackageTarget } from '../../machines/packages/package-manager.js';
 import type { JobState } from '../../ssh/launcher.js';

@@ -1,5 +1,5 @@
+import { checkPeers, isDrained, readLocalView } from '../../checks/facts/views.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { checkPeers, isDrained, readLocalView } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
 import { asUnknown, CliError, Interrupted, Locked } from '../../errors.js';

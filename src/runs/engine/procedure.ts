@@ -1,6 +1,6 @@
+import type { NodeView } from '../../checks/facts/views.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { NodeView } from '../../checks/views.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Member, RunNodes } from '../../cluster/runs/member.js';
 import type { NodeStatus, RunStatus } from '../progress/status-text.js';

@@ -1,6 +1,6 @@
-import { explainFailedBoot } from '../../checks/failed-boot.js';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
 import { messageOf } from '../../checks/finding.js';
-import { readLogTail } from '../../checks/machine-inspection.js';
+import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';

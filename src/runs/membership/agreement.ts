@@ -1,7 +1,7 @@
+import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
 import { listRecordedCopies, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../../checks/views.js';
 import { TimedOut } from '../../errors.js';
 import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';

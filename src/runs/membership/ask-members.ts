@@ -1,7 +1,7 @@
 // A member that has lost its data still answers, but lists only itself and no queue. One answer therefore proves nothing.
 
+import { explainNoAnswer, type NodeView, viewFrom } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
-import { explainNoAnswer, type NodeView, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';

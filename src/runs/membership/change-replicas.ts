@@ -1,5 +1,5 @@
 import { addMember, deleteMember } from '../../api/queues.js';
-import { runningVersion } from '../../checks/node-queries.js';
+import { runningVersion } from '../../checks/facts/node-queries.js';
 import { type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
 import { CliError, Interrupted, Locked } from '../../errors.js';
 import { changeEach } from '../engine/change-each.js';

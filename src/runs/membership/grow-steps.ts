@@ -1,8 +1,8 @@
 import { listQueues } from '../../api/queues.js';
+import { runsWith } from '../../checks/facts/node-queries.js';
 import { joinNames } from '../../checks/finding.js';
-import { isSyncing } from '../../checks/mirrors.js';
-import { runsWith } from '../../checks/node-queries.js';
-import { initialSyncPending } from '../../checks/quorum.js';
+import { isSyncing } from '../../checks/queues/mirrors.js';
+import { initialSyncPending } from '../../checks/queues/quorum.js';
 import {
   isReplicated,
   listLiveReplicasOn,

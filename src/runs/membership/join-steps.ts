@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { listFeatureFlags } from '../../api/feature-flags.js';
+import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/facts/views.js';
 import { joinNames, messageOf, queueNames } from '../../checks/finding.js';
 import { cookieFindings } from '../../checks/preflight/joining-node.js';
 import { inspectMachine, readNodeData, surveyJoiningNodes } from '../../checks/survey/joining-and-leaving.js';
-import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
 import { prepareJoinWords } from '../../cluster/prepare-join.js';
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { Member } from '../../cluster/runs/member.js';

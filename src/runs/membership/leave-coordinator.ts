@@ -1,4 +1,4 @@
-import { goneForGoodAdvice } from '../../checks/lost-majority.js';
+import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
 import { TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { commandToType, lines } from '../../text/advice.js';

@@ -1,3 +1,4 @@
+import { isApplicationRunning, isDrained, viewFrom } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
 import {
   blocksRemoval,
@@ -11,7 +12,6 @@ import {
   queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
-import { isApplicationRunning, isDrained, viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';

@@ -1,4 +1,4 @@
-import { isDrained } from '../../checks/views.js';
+import { isDrained } from '../../checks/facts/views.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { type NodeContext, nodeConditions, type Turn } from '../engine/node-turn.js';

@@ -1,5 +1,5 @@
-import { allReplicasCommand } from '../../checks/replica-commands.js';
-import { isApplicationRunning, isDrained } from '../../checks/views.js';
+import { isApplicationRunning, isDrained } from '../../checks/facts/views.js';
+import { allReplicasCommand } from '../../checks/queues/replica-commands.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import type { NodeState } from '../../cluster/runs/state-name.js';
 import { CliError } from '../../errors.js';

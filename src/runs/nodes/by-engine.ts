@@ -1,5 +1,5 @@
+import { isApplicationRunning } from '../../checks/facts/views.js';
 import { optionNeedingMachine } from '../../checks/preflight/containers.js';
-import { isApplicationRunning } from '../../checks/views.js';
 import { hasBooted } from '../../cluster/booted.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import type { Member } from '../../cluster/runs/member.js';

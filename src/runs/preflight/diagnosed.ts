@@ -1,4 +1,4 @@
-import { goneForGoodAdvice } from '../../checks/lost-majority.js';
+import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
 import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';

@@ -1,5 +1,10 @@
 import { joinNames } from '../../checks/finding.js';
-import { allReplicasCommand, growCommand, maxAdvisedCommands, replicaCommand } from '../../checks/replica-commands.js';
+import {
+  allReplicasCommand,
+  growCommand,
+  maxAdvisedCommands,
+  replicaCommand,
+} from '../../checks/queues/replica-commands.js';
 import {
   type FaultTolerance,
   type MembershipSummary,

@@ -1,8 +1,13 @@
-import { mirrorCritical } from '../../checks/mirrors.js';
-import { listLeaderlessQueues } from '../../checks/queues.js';
-import { type CriticalQueue, findUnderReplicated, initialSyncPending, quorumCritical } from '../../checks/quorum.js';
-import { raisedAlarms } from '../../checks/resources.js';
-import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/views.js';
+import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
+import { raisedAlarms } from '../../checks/nodes/resources.js';
+import { mirrorCritical } from '../../checks/queues/mirrors.js';
+import { listLeaderlessQueues } from '../../checks/queues/queues.js';
+import {
+  type CriticalQueue,
+  findUnderReplicated,
+  initialSyncPending,
+  quorumCritical,
+} from '../../checks/queues/quorum.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { isSameInstance } from '../../machines/broker/broker-service.js';

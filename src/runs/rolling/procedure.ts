@@ -1,6 +1,6 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
+import { viewFrom } from '../../checks/facts/views.js';
 import { isReplaced, type NodeProgress } from '../../checks/survey/survey.js';
-import { viewFrom } from '../../checks/views.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { isUpgrade } from '../../cluster/runs/run-kind.js';
 import type { Hook } from '../../cluster/runs/run-options.js';

@@ -1,7 +1,7 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { explainFailedBoot } from '../../checks/failed-boot.js';
-import { readLogTail } from '../../checks/machine-inspection.js';
-import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/views.js';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
+import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/facts/views.js';
+import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import { hasBooted } from '../../cluster/booted.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, CheckFailed, CliError, type ErrorFacts, NotPermitted, Unavailable } from '../../errors.js';

@@ -1,4 +1,4 @@
-import { drainedNodes, viewFrom } from '../../checks/views.js';
+import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable, UsageError } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';

@@ -1,4 +1,4 @@
-import { drainedNodes, viewFrom } from '../../checks/views.js';
+import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
 import { heartbeatIntervalMs, isDead, isDeadHere, type LockRecord, thisOwner } from '../../cluster/runs/lock-record.js';
 import { type Member, memberNamed } from '../../cluster/runs/member.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';

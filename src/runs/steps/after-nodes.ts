@@ -1,7 +1,7 @@
 import { path } from '../../api/management-api.js';
 import { listQueueRecords } from '../../api/queues.js';
+import { viewFrom } from '../../checks/facts/views.js';
 import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
-import { viewFrom } from '../../checks/views.js';
 import { type Member, memberNamed, type QueryableMember } from '../../cluster/runs/member.js';
 import { type CliError, TimedOut } from '../../errors.js';
 import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';

@@ -1,8 +1,8 @@
 import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
-import { enableFlagsText } from '../../checks/features.js';
+import { enableFlagsText } from '../../checks/features/features.js';
+import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from '../../checks/features/flag-guard.js';
+import { riskyFlag } from '../../checks/features/old-queues.js';
 import { messageOf } from '../../checks/finding.js';
-import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from '../../checks/flag-guard.js';
-import { riskyFlag } from '../../checks/old-queues.js';
 import { retainedLoss } from '../../checks/preflight/khepri.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';

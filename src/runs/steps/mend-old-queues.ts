@@ -1,7 +1,6 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { joinNames, queueNames } from '../../checks/finding.js';
 import {
   listOldQueues,
   mayHaveOldQueues,
@@ -10,7 +9,8 @@ import {
   obstacleText,
   riskyFlag,
   uncheckedText,
-} from '../../checks/old-queues.js';
+} from '../../checks/features/old-queues.js';
+import { joinNames, queueNames } from '../../checks/finding.js';
 import { CliError, Interrupted } from '../../errors.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
 import type { Engine } from '../engine/engine.js';

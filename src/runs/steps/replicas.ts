@@ -1,7 +1,7 @@
 import { synchroniseQueue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
-import { listSyncingQueues, mirrorCritical } from '../../checks/mirrors.js';
-import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/quorum.js';
+import { listSyncingQueues, mirrorCritical } from '../../checks/queues/mirrors.js';
+import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queues/quorum.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';

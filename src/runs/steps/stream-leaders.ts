@@ -1,6 +1,6 @@
 import type { Queue } from '../../api/queues.js';
+import { runsWith } from '../../checks/facts/node-queries.js';
 import { joinNames, queueName } from '../../checks/finding.js';
-import { runsWith } from '../../checks/node-queries.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { listPlacements } from '../../queues/queue-replicas.js';

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
-import { reasonInLog } from '../../checks/boot-failures.js';
-import { crashReasons } from '../../checks/crash-reasons.js';
+import { reasonInLog } from '../../checks/facts/boot-failures.js';
+import { crashReasons } from '../../checks/facts/crash-reasons.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { CliError } from '../../errors.js';

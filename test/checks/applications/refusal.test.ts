@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { mergeRefusals, parseRefusal } from '../../../src/checks/applications/refusal.js';
 import { refusalAdvice } from '../../../src/checks/applications/refusal-advice.js';
-import { logExcerpt } from '../../../src/checks/crash-reasons.js';
+import { logExcerpt } from '../../../src/checks/facts/crash-reasons.js';
 import { judgeRefusals } from '../../../src/doctor/refused-clients.js';
 import { script } from '../../../src/ssh/script.js';
 import { seeded, textOf } from '../../properties.js';

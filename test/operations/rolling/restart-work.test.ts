@@ -18,8 +18,8 @@ vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
   ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/checks/machine-inspection.js', async (original) => ({
-  ...(await original<typeof import('../../../src/checks/machine-inspection.js')>()),
+vi.mock('../../../src/checks/machine/machine-inspection.js', async (original) => ({
+  ...(await original<typeof import('../../../src/checks/machine/machine-inspection.js')>()),
   readLogTail: async () => 'BOOT FAILED\nrefused: Hunter-2\n',
 }));
 

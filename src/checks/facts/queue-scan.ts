@@ -1,0 +1,63 @@
+import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.js';
+import { CliError, Interrupted } from '../../errors.js';
+import { countMessages } from '../../queues/message-counts.js';
+import type { AnsweringNode } from './snapshot.js';
+
+export interface ScannedQueue {
+  readonly queue: Queue;
+  /** If false, the queue may lack its mirrors, and any counts come from the queue itself. */
+  readonly hasStatistics: boolean;
+}
+
+/**
+ * Visits each queue that the user may see once. Streams the list, because a cluster may have 100,000 queues. Those
+ * without statistics are asked for their totals. Throws the API errors of the first list.
+ */
+export async function scanQueues(
+  { node, overview }: AnsweringNode,
+  apiOnly: boolean,
+  visit: (one: ScannedQueue) => void,
+  moreColumns: readonly string[] = [],
+): Promise<void> {
+  const areOff = overview.disable_stats === true;
+  const uncounted = new Map<string, Queue>();
+  let total = 0;
+  const list = areOff && overview.enable_queue_totals ? queueItemsWithDown : queueItems;
+  for await (const batch of list(node.api, undefined, [...columns, ...moreColumns])) {
+    total += batch.length;
+    for (const queue of batch) {
+      const isCounted = queue.messages !== undefined;
+      if (isCounted || isOutOfService(queue)) visit({ queue, hasStatistics: isCounted && !areOff });
+      else uncounted.set(keyOf(queue), queue);
+    }
+  }
+  const complete = (more: Queue) => {
+    const queue = uncounted.get(keyOf(more));
+    if (queue !== undefined) uncounted.set(keyOf(queue), { ...queue, ...more });
+  };
+  try {
+    if (uncounted.size > 0 && (areOff || total <= maxQueuesToAsk))
+      for await (const batch of queueItems(node.api, undefined, totalsColumns)) batch.forEach(complete);
+    // The totals have no count for a stream.
+    if (areOff && !apiOnly && [...uncounted.values()].some(isStream))
+      for (const { vhost, name, messages } of await countMessages(node.api, { only: isStream, node }))
+        if (messages !== undefined) complete({ vhost, name, messages });
+  } catch (error) {
+    // One queue that hangs blocks the totals. The caller reports the queues that are left without a count.
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+  }
+  for (const queue of uncounted.values()) visit({ queue, hasStatistics: false });
+}
+
+const totalsColumns = ['state', 'policy', 'messages', 'messages_unacknowledged'];
+const columns = [...totalsColumns, 'type', 'leader', 'node', 'slave_nodes', 'synchronised_slave_nodes', 'exclusive'];
+
+/** The totals wake every queue. A large cluster nearly always has a new queue, which is not worth that. */
+const maxQueuesToAsk = 5000;
+
+const isStream = ({ type }: Queue): boolean => type === 'stream';
+
+const keyOf = ({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
+
+export const isOutOfService = ({ state = '' }: Queue): boolean =>
+  ['down', 'minority', 'stopped', 'crashed', 'terminated'].includes(state);

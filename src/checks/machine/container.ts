@@ -1,0 +1,71 @@
+import { CliError, Interrupted } from '../../errors.js';
+import { logWords, readContainerLog, readPreviousLog } from '../../machines/containers/container-log.js';
+import { readContainerState } from '../../machines/containers/container-state.js';
+import { type Container, type ContainerState, containerText, type DeadPhase } from '../../ssh/container.js';
+import { commandOnEngine, lines } from '../../text/advice.js';
+import { explainFailedBoot } from '../facts/failed-boot.js';
+
+/** Why a node's container does not run. */
+export interface DeadContainer {
+  readonly phase: DeadPhase;
+  /** `pod mq-0 is in CrashLoopBackOff …`, with the reason from its log. */
+  readonly problem: string;
+  readonly reason?: string | undefined;
+  readonly advice: string;
+  /** The errors or last lines of a container that has failed. */
+  readonly excerpt?: string;
+}
+
+/** Asks the engine about a container. Undefined if it runs. Throws like `readContainerState`. */
+export async function explainContainer(container: Container): Promise<DeadContainer | undefined> {
+  const state = await readContainerState(container);
+  if (state.phase !== 'failed' || state.wasOutOfMemory) return describeContainer(container, state);
+  const source = state.init === undefined ? container : { ...container, inPod: state.init };
+  try {
+    return describeContainer(source, state, await readConsoleTail(source));
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    const dead = describeContainer(source, state);
+    return dead && { ...dead, advice: `Its reason is unknown, because ${error.message}.\n${dead.advice}` };
+  }
+}
+
+export function describeContainer(
+  container: Container,
+  state: ContainerState,
+  log?: string,
+): DeadContainer | undefined {
+  const { phase, text, wasOutOfMemory } = state;
+  if (phase === 'running') return undefined;
+  const { reason, excerpt } = log === undefined ? { reason: undefined, excerpt: '' } : explainFailedBoot(log);
+  const { engine, name } = container;
+  const failure = wasOutOfMemory ? outOfMemoryAdvice : `See its log: ${logCommand(container)}`;
+  const steps = engine
+    .remedies(name, state)
+    [phase].map(([lead, words]) => (words === undefined ? lead : `${lead}: ${commandOnEngine(container, words)}`));
+  const advice = lines(phase === 'failed' && failure, ...steps);
+  const problem = `${containerText(container)} ${text}${reason === undefined ? '' : `: ${reason}`}`;
+  return { phase, problem, reason, advice, ...(excerpt !== '' && { excerpt }) };
+}
+
+const outOfMemoryAdvice =
+  'Raise its memory limit, or set vm_memory_high_watermark.absolute to about 60 % of that limit.';
+
+export const logCommand = (container: Container): string =>
+  commandOnEngine(container, logWords(container, ['--tail', '100']));
+
+/** Returns what explains the present state of a container's broker. Throws like `readContainerLog`. */
+export async function readConsoleTail(container: Container): Promise<string> {
+  const window = { lines: 1000, bytes: 2 ** 20 };
+  const { text, isShortened } = await readContainerLog(container, window);
+  const booted = text.lastIndexOf('Server startup complete');
+  // A new attempt has not failed yet.
+  if (booted < 0 && !isShortened && !text.includes('BOOT FAILED')) {
+    const previous = (await readPreviousLog(container, window))?.text ?? '';
+    return previous.includes('BOOT FAILED') ? `${previous}${text}` : text;
+  }
+  // As in scripts/log-tail.sh, older lines count only if the last ones show trouble.
+  const last = text.split('\n').slice(-61).join('\n');
+  const hasTrouble = last.includes('[error]') || text.lastIndexOf('BOOT FAILED') > booted;
+  return hasTrouble ? text.slice(Math.min(Math.max(0, booted), text.length - last.length)) : last;
+}

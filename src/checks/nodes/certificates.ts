@@ -1,0 +1,95 @@
+import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
+import { expiringInFiles, type StoredCertificate } from '../facts/certificate-files.js';
+import { eachNode } from '../facts/node-queries.js';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
+import { type ReachedListener, reachTlsListeners } from '../facts/tls-listeners.js';
+import {
+  type HealthFinding,
+  levelOf,
+  mergeOutcomes,
+  notChecked,
+  type Outcome,
+  outcome,
+  type Thresholds,
+} from '../finding.js';
+
+/** Finds certificates that have expired or expire soon: those that the listeners serve, and the others in their files. */
+export async function checkCertificates({ nodes, limits }: Snapshot): Promise<Outcome> {
+  const { warning } = limits.certificates;
+  if (warning === undefined) return outcome([]);
+  return mergeOutcomes(await Promise.all(answering(nodes).map((one) => checkNode(one, Math.ceil(warning), limits))));
+}
+
+async function checkNode(member: AnsweringNode, days: number, limits: Thresholds): Promise<Outcome> {
+  const { name } = member;
+  const { reached, refusing, gaps } = await reachTlsListeners(member);
+  const inFiles = await eachNode({ nodes: [member] }, 'certificates', async () => {
+    const found = (await expiringInFiles(member, days)).flatMap((stored) => judgeStored(name, stored, reached, limits));
+    return [...new Map(found.map((finding) => [finding.problem, finding])).values()];
+  });
+  const unreached = gaps.map((reason) => notChecked(['certificates'], reason, name));
+  const refusals = refusing.map(
+    (label): HealthFinding => ({
+      check: 'certificates',
+      level: 'warning',
+      node: name,
+      problem: `port ${label} refuses the TLS handshake before it shows a certificate`,
+      advice: `Check its certificate, key and ciphers. To find the cause: ${commandToType('log_tail', [], { node: name })}`,
+    }),
+  );
+  return mergeOutcomes([outcome([...judgeServed(name, reached, limits), ...refusals]), inFiles, ...unreached]);
+}
+
+function judgeServed(node: string, reached: readonly ReachedListener[], limits: Thresholds): readonly HealthFinding[] {
+  const distinct = new Map(reached.flatMap(({ chain }) => chain).map((one) => [one.fingerprint, one]));
+  return [...distinct.values()].flatMap(({ name, fingerprint, start, end }) => {
+    const serving = reached.filter(({ chain }) => chain.some((one) => one.fingerprint === fingerprint));
+    const kind = serving.some(({ chain }) => chain[0]?.fingerprint === fingerprint) ? 'certificate' : 'CA certificate';
+    const ports = serving.toSorted((a, b) => a.port - b.port).map(({ label }) => label);
+    const subject = `the ${kind} "${name}" on ${ports.length === 1 ? 'port' : 'ports'} ${ports.join(', ')}`;
+    if (start > Date.now()) return [critical(node, `${subject} is not valid before ${new Date(start).toISOString()}`)];
+    return levelOf('certificates', daysUntil(end), limits) === 'ok' ? [] : [expiryFinding(node, subject, end, limits)];
+  });
+}
+
+function judgeStored(
+  node: string,
+  { file, port, isCa, end }: StoredCertificate,
+  reached: readonly ReachedListener[],
+  limits: Thresholds,
+): readonly HealthFinding[] {
+  if (typeof end === 'string')
+    return [
+      { ...critical(node, `the certificate in ${file} cannot be used: ${end}`), level: isCa ? 'warning' : 'critical' },
+    ];
+  const chain = reached.find((listener) => listener.port === port)?.chain;
+  if (chain?.some((served) => served.end === end)) return [];
+  // A listener will load its certfile again.
+  if (!isCa) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
+  const advice = lines(
+    'Renew it if it signs certificates that are still in use, such as those of clients. Otherwise remove it from the file.',
+    `Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
+  );
+  const subject = `a CA certificate in ${file}, ${chain ? 'which the listener does not serve' : 'whose use is unknown without a handshake'},`;
+  return [{ ...expiryFinding(node, subject, end, limits), level: 'warning', advice }];
+}
+
+function expiryFinding(node: string, subject: string, end: number, limits: Thresholds): HealthFinding {
+  const days = daysUntil(end);
+  const day = new Date(end).toISOString().slice(0, 10);
+  const value = Math.floor(days);
+  const level = days <= 0 || levelOf('certificates', days, limits) === 'critical' ? 'critical' : 'warning';
+  const problem = days <= 0 ? `${subject} expired on ${day}` : `${subject} expires on ${day}, in ${value} days`;
+  return { ...critical(node, problem), level, value };
+}
+
+const daysUntil = (time: number): number => (time - Date.now()) / 86_400_000;
+
+const critical = (node: string, problem: string): HealthFinding => ({
+  check: 'certificates',
+  level: 'critical',
+  node,
+  problem,
+  // By itself, Erlang reloads only a file with a recent modification time.
+  advice: `Replace the certificate's file, then make the listeners load it: ${commandToType('eval', ['ssl:clear_pem_cache().'], { node })}`,
+});

@@ -1,0 +1,91 @@
+import { healthCheckIfSupported } from '../../api/health.js';
+import { path } from '../../api/management-api.js';
+import { getEffectiveConfiguration } from '../../api/nodes.js';
+import { listenersViaTool } from '../../cluster/discovery.js';
+import { CheckFailed, NotFound } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
+import { settingsOfTerms } from '../../versions/config-settings.js';
+import { eachNode } from '../facts/node-queries.js';
+import type { AnsweringNode, Snapshot } from '../facts/snapshot.js';
+import type { HealthFinding, Outcome } from '../finding.js';
+
+/** Finds configured ports on which a node does not listen. */
+export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>
+  eachNode(snapshot, 'listeners', async (member) => {
+    const configured = configuredPorts(await environmentOf(member));
+    const open = await openPorts(member);
+    return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(member.name, missing));
+  });
+
+async function openPorts({ name, node, overview }: AnsweringNode): Promise<readonly unknown[]> {
+  const listed = overview.listeners?.filter((listener) => listener.node === name);
+  if (listed?.length) return listed.map(({ port }) => port);
+  if (overview.disable_stats !== true) throw new CheckFailed('the node does not report its listeners');
+  // The check of a port on which no node listens fails with the list of open ports (since 3.8.10).
+  const ports = (await healthCheckIfSupported(node.api, path`health/checks/port-listener/0`))?.answer.ports;
+  return Array.isArray(ports) ? ports : (await listenersViaTool(node)).map(({ port }) => port);
+}
+
+const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFinding => ({
+  check: 'listeners',
+  level: 'critical',
+  node,
+  value: port,
+  problem: `does not listen on port ${port} (${protocol}), although it is configured to`,
+  advice: `Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
+});
+
+/**
+ * Fetches the configuration as Erlang terms. It contains secrets, so only ports are extracted. HTTP provides it since
+ * 3.10.13.
+ */
+export async function environmentOf({ node, name }: Pick<AnsweringNode, 'node' | 'name'>): Promise<string> {
+  try {
+    return await getEffectiveConfiguration(node.api);
+  } catch (error) {
+    if (!(error instanceof NotFound)) throw error;
+    const words = ['environment', '--formatter', 'erlang'];
+    const { stdout, stderr, code } = await node.tool('rabbitmqctl', words, { quiet: true, deadline: 60_000 });
+    if (code === 0) return stdout;
+    throw new CheckFailed(`rabbitmqctl environment failed on ${name} with code ${code}`, { hint: stderr.trim() });
+  }
+}
+
+interface ConfiguredPort {
+  readonly protocol: string;
+  readonly port: number;
+}
+
+function configuredPorts(terms: string): readonly ConfiguredPort[] {
+  return settingsOfTerms(terms).flatMap(({ name, value }) => {
+    const protocol = Object.hasOwn(protocols, name) ? protocols[name] : undefined;
+    return protocol === undefined ? [] : portsIn(value).map((port) => ({ protocol, port }));
+  });
+}
+
+/** Maps port settings to protocols. Unset settings have defaults and are not checked. */
+const protocols: Readonly<Record<string, string>> = {
+  'rabbit.tcp_listeners': 'amqp',
+  'rabbit.ssl_listeners': 'amqp/ssl',
+  'rabbitmq_mqtt.tcp_listeners': 'mqtt',
+  'rabbitmq_mqtt.ssl_listeners': 'mqtt/ssl',
+  'rabbitmq_stomp.tcp_listeners': 'stomp',
+  'rabbitmq_stomp.ssl_listeners': 'stomp/ssl',
+  'rabbitmq_stream.tcp_listeners': 'stream',
+  'rabbitmq_stream.ssl_listeners': 'stream/ssl',
+  'rabbitmq_management.tcp_config.port': 'http',
+  'rabbitmq_management.ssl_config.port': 'https',
+  'rabbitmq_prometheus.tcp_config.port': 'http/prometheus',
+  'rabbitmq_prometheus.ssl_config.port': 'https/prometheus',
+  'rabbitmq_web_mqtt.tcp_config.port': 'http/web-mqtt',
+  'rabbitmq_web_mqtt.ssl_config.port': 'https/web-mqtt',
+  'rabbitmq_web_stomp.tcp_config.port': 'http/web-stomp',
+  'rabbitmq_web_stomp.ssl_config.port': 'https/web-stomp',
+};
+
+/** Parses `15672`, `[5672]` or `[{"127.0.0.1",5672}]`. Erlang prints ports in the printable range as a string: `"P"`. */
+function portsIn(value: string): readonly number[] {
+  const letters = /^"(.*)"$/s.exec(value)?.[1];
+  if (letters !== undefined) return Array.from(letters, (letter) => letter.charCodeAt(0));
+  return [...value.replaceAll(/"[^"]*"/g, '').matchAll(/\d+/g)].map(([port]) => Number(port));
+}

@@ -1,0 +1,51 @@
+import { commandToType, usesContainers } from '../../text/advice.js';
+import { compareVersions } from '../../versions/capabilities.js';
+import type { Snapshot } from '../facts/snapshot.js';
+import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../finding.js';
+
+/** Nodes that run different versions of RabbitMQ or of Erlang. */
+export async function checkVersions({ nodes }: Snapshot): Promise<Outcome> {
+  const all = nodes.map(({ name, overview }) => ({
+    name,
+    rabbitmq: overview?.rabbitmq_version ?? '',
+    erlang: overview?.erlang_version ?? '',
+  }));
+  return outcome([...skew(all, 'rabbitmq'), ...skew(all, 'erlang')]);
+}
+
+/** Returns the known versions, each once, oldest first. The preflight uses it too. */
+export const distinctVersions = (versions: readonly (string | undefined)[]): readonly string[] =>
+  [...new Set(versions.flatMap((version) => version || []))].toSorted(compareVersions);
+
+interface Versions {
+  readonly name: string;
+  readonly rabbitmq: string;
+  readonly erlang: string;
+}
+
+function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonly HealthFinding[] {
+  const different = distinctVersions(all.map((node) => node[product]));
+  if (different.length < 2) return [];
+  const text = different.map(
+    (version) =>
+      `${version} on ${all
+        .filter((node) => node[product] === version)
+        .map(({ name }) => name)
+        .join(', ')}`,
+  );
+  const newest = different.at(-1);
+  return [
+    {
+      check: 'versions',
+      level: 'warning',
+      objects: subjectsNamed('version', different),
+      problem: `nodes run different versions of ${product === 'rabbitmq' ? 'RabbitMQ' : 'Erlang'}: ${text.join('; ')}`,
+      advice:
+        product === 'rabbitmq'
+          ? `Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
+          : usesContainers()
+            ? 'Give all of them the same image.'
+            : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
+    },
+  ];
+}

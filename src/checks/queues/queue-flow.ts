@@ -1,0 +1,224 @@
+// Finds queues that drop messages, and queues that grow without a consumer.
+
+import { printJson } from '../../api/json.js';
+import { type ManagementApi, path } from '../../api/management-api.js';
+import { statisticsModeOf } from '../../api/overview.js';
+import type { Queue } from '../../api/queues.js';
+import { asRecord, expectList, expectObject, rateOf } from '../../api/shapes.js';
+import { NotFound } from '../../errors.js';
+import { exactPatterns } from '../../queues/quorum/policies.js';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
+import { lengthLimitsOf } from '../../queues/rules/room.js';
+import { commandToType, lines } from '../../text/advice.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.js';
+import { askEach } from '../facts/node-queries.js';
+import type { ScannedQueue } from '../facts/queue-scan.js';
+import { recentGrowth, recently, recentQuery, totalOf } from '../facts/recent-counts.js';
+import type { AnsweringNode, Snapshot } from '../facts/snapshot.js';
+import {
+  formatNumber,
+  joinNames,
+  mergeOutcomes,
+  notChecked,
+  noteOrFinding,
+  type Outcome,
+  outcome,
+  queueName,
+  queueNames,
+  queueSubjects,
+  type Thresholds,
+} from '../finding.js';
+
+/** The ways in which a client takes a message for good. */
+const taken = ['ack', 'deliver_no_ack', 'get_no_ack'];
+
+// All of `message_stats` would double the size of the list.
+const growthColumns = [
+  ...['consumers', 'arguments', 'effective_policy_definition'],
+  ...['messages_details', 'message_stats.deliver_get_details'],
+];
+const dropColumns = [...taken, 'publish', 'publish_details', 'deliver_get', 'redeliver'].map(
+  (name) => `message_stats.${name}`,
+);
+
+/** Each of these takes a request or two. */
+const mostMeasured = 10;
+
+interface Suspect {
+  readonly queue: Queue;
+  /** The limits that can have removed messages: `message-ttl 500`. */
+  readonly causes: readonly string[];
+  readonly deadLetterExchange: string | undefined;
+}
+
+/** Collects suspects during the scan of all queues, and then judges them. */
+export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNotes }: Snapshot) {
+  const version = overview.rabbitmq_version ?? '';
+  const wants = ({ warning }: Thresholds['dropped']) => warning !== undefined && (hasNotes || Number.isFinite(warning));
+  const wantsDrops = wants(limits.dropped);
+  const suspects: Suspect[] = [];
+  const unconsumed: Queue[] = [];
+  const unknown: string[] = [];
+  return {
+    columns: wantsDrops ? [...growthColumns, ...dropColumns] : wants(limits.unconsumed) ? growthColumns : [],
+    visit({ queue, hasStatistics }: ScannedQueue): void {
+      if (queue.type === 'stream') return;
+      if (!hasStatistics) {
+        unknown.push(queueName(queue.vhost, queue.name));
+        return;
+      }
+      const policy = asRecord(queue.effective_policy_definition);
+      const { exchange } = deadLetterRoute(queue.arguments, policy);
+      // A queue that only delays its messages has no consumer by design.
+      const isDelay = exchange !== undefined && Number.isFinite(limitOf('message-ttl', queue.arguments, policy));
+      const isPolled = (rateOf(queue.message_stats, 'deliver_get') ?? 0) > 0;
+      if (queue.consumers === 0 && (rateOf(queue, 'messages') ?? 0) > 0 && !isDelay && !isPolled)
+        unconsumed.push(queue);
+      if (!wantsDrops || exchange === '' || unaccounted(queue, totalOf) <= 0) return;
+      const causes = causesOfDrops(queue, version);
+      if (causes.length > 0) suspects.push({ queue, causes, deadLetterExchange: exchange });
+    },
+    async judge(): Promise<Outcome> {
+      if (statisticsModeOf(overview) !== 'rates') return notChecked(['dropped', 'unconsumed'], whyNoRates(overview));
+      const reason = `unknown for ${joinNames(unknown)}, because ${queueWithoutStatistics}`;
+      return mergeOutcomes([
+        await judgeSuspects(node.api, suspects, limits),
+        unconsumedOutcome(unconsumed, limits),
+        notChecked(unknown.length === 0 ? [] : ['dropped', 'unconsumed'], reason),
+      ]);
+    },
+  };
+}
+
+/** The server counts no drops for a queue. They are what was published, and is neither taken nor still there. */
+const unaccounted = (queue: Queue, measure: (counters: unknown, name: string) => number): number =>
+  taken.reduce(
+    (rest, name) => rest - measure(queue.message_stats, name),
+    measure(queue.message_stats, 'publish') - measure(queue, 'messages'),
+  );
+
+const presentRate = (counters: unknown, name: string): number => rateOf(counters, name) ?? 0;
+
+const presentLoss = ({ message_stats: stats, messages_details: growth }: Queue): number =>
+  presentRate(stats, 'publish') - presentRate(stats, 'deliver_get') - Number(asRecord(growth).rate ?? 0);
+
+function causesOfDrops(queue: Queue, version: string): readonly string[] {
+  // The server does not count what consumers of AMQP 1.0 or MQTT take.
+  if (queue.consumers !== 0 && totalOf(queue.message_stats, 'deliver_get') === 0) return [];
+  const policy = asRecord(queue.effective_policy_definition);
+  const { maxLength, maxBytes, overflow } = lengthLimitsOf(queue, policy, version);
+  const given = limitOf('delivery-limit', queue.arguments, policy);
+  const deliveries = !Number.isFinite(given) && hasFeature(version, 'default_delivery_limit') ? 20 : given;
+  const isRedelivered = queue.type === 'quorum' && totalOf(queue.message_stats, 'redeliver') >= deliveries;
+  const limits = {
+    'max-length': overflow === 'reject-publish' ? -1 : maxLength,
+    'max-length-bytes': overflow === 'reject-publish' ? -1 : maxBytes,
+    'message-ttl': limitOf('message-ttl', queue.arguments, policy),
+    'delivery-limit': isRedelivered ? deliveries : -1,
+  };
+  return Object.entries(limits)
+    .filter(([, limit]) => limit >= 0 && Number.isFinite(limit))
+    .map(([key, limit]) => `${key} ${limit}`);
+}
+
+/** The totals prove nothing: they include old purges, and a node that restarts forgets its part of them. */
+async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits: Thresholds): Promise<Outcome> {
+  const rank = ({ queue, deadLetterExchange }: Suspect) => [
+    Number(deadLetterExchange === undefined && presentLoss(queue) > 0),
+    Number(deadLetterExchange === undefined),
+    presentLoss(queue),
+  ];
+  const sorted = all
+    .map((suspect) => ({ suspect, rank: rank(suspect) }))
+    .toSorted((a, b) => b.rank.map((value, at) => value - (a.rank[at] ?? 0)).find(Boolean) ?? 0)
+    .map(({ suspect }) => suspect);
+  const { found, unchecked } = await askEach(sorted.slice(0, mostMeasured), async (suspect) => {
+    const count = await recentDrops(api, suspect);
+    return count > 0 ? [{ ...suspect, count }] : [];
+  });
+  const [failed] = unchecked.filter(({ error }) => !(error instanceof NotFound));
+  const rest = sorted.slice(mostMeasured).map(({ queue }) => queue);
+  const gap = mergeOutcomes([
+    failed === undefined ? outcome([]) : notChecked(['dropped'], failed.error.message),
+    notChecked(
+      rest.length === 0 ? [] : ['dropped'],
+      `unknown for ${joinNames(queueNames(rest))}, because only ${mostMeasured} queues with limits are measured`,
+    ),
+  ]);
+  const dropping = found.toSorted((a, b) => b.count - a.count);
+  const [worst] = dropping;
+  if (worst === undefined) return gap;
+  const shown = dropping.map(({ queue, count, causes, deadLetterExchange: exchange }) => {
+    const dead = exchange === undefined ? '' : `; its dead letter exchange ${exchange} is missing or has no binding`;
+    return `${queueName(queue.vhost, queue.name)} (about ${formatNumber(count)}; ${causes.join(' or ')}${dead})`;
+  });
+  const note = noteOrFinding(limits, {
+    check: 'dropped',
+    value: worst.count,
+    objects: queueSubjects(dropping.map(({ queue }) => queue)),
+    problem: `queues without a dead letter queue have dropped messages ${recently}: ${joinNames(shown)}`,
+    advice: lines('Purged and rejected messages count too. Add consumers, or raise the limit.', keepAdvice(worst)),
+  });
+  return mergeOutcomes([note, gap]);
+}
+
+async function recentDrops(api: ManagementApi, { queue, deadLetterExchange }: Suspect): Promise<number> {
+  const { vhost = '/', name = '' } = queue;
+  if (deadLetterExchange !== undefined && (await hasBinding(api, vhost, deadLetterExchange))) return 0;
+  const query = { ...recentQuery, columns: 'vhost,messages_details,message_stats' };
+  const recent: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
+  const count = Math.min(unaccounted(recent, recentGrowth), unaccounted(queue, totalOf));
+  // The length of a queue is sampled up to 5 s later than its counters, so recent traffic may only seem to be missing.
+  const traffic = ['publish', 'deliver_get'].map((counter) => presentRate(queue.message_stats, counter));
+  return count > 7.5 * Math.max(...traffic) ? count : 0;
+}
+
+async function hasBinding(api: ManagementApi, vhost: string, exchange: string): Promise<boolean> {
+  try {
+    const query = { columns: 'vhost' };
+    const answer = await api.request('GET', path`exchanges/${vhost}/${exchange}/bindings/source`, { query });
+    return expectList(api, answer).length > 0;
+  } catch (error) {
+    if (error instanceof NotFound) return false;
+    throw error;
+  }
+}
+
+function keepAdvice({ queue: { vhost, name = '', policy }, deadLetterExchange: exchange }: Suspect): string {
+  if (exchange !== undefined)
+    return lines(
+      `To keep them, declare the exchange if it is missing: ${commandToType('declare_exchange', [exchange], { vhost, type: 'fanout' })}`,
+      `Then bind a queue: ${commandToType('declare_binding', [], { vhost, source: exchange, destination: 'QUEUE' })}`,
+    );
+  const definition = printJson({ 'dead-letter-exchange': 'EXCHANGE' });
+  // A second policy would replace the present one.
+  const command = policy
+    ? commandToType('update_policy', [policy], { vhost, set: 'dead-letter-exchange=EXCHANGE' })
+    : commandToType('set_policy', [`${name}-dead-letters`, exactPatterns([name])[0]?.pattern ?? '', definition], {
+        vhost,
+        'apply-to': 'queues',
+      });
+  return `To keep them, name an exchange that has a queue: ${command}`;
+}
+
+function unconsumedOutcome(queues: readonly Queue[], limits: Thresholds): Outcome {
+  const sorted = queues.toSorted((a, b) => (b.messages ?? 0) - (a.messages ?? 0));
+  const [longest] = sorted;
+  if (longest === undefined) return outcome([]);
+  const shown = sorted.map(
+    (queue) =>
+      `${queueName(queue.vhost, queue.name)} (${formatNumber(queue.messages ?? 0)}, and ${formatNumber(presentRate(queue, 'messages'))} more a second)`,
+  );
+  const publishers = commandToType('list_connections', [], { 'group-clients': true, sort: '-publish_rate' });
+  return noteOrFinding(limits, {
+    check: 'unconsumed',
+    value: longest.messages ?? 0,
+    objects: queueSubjects(sorted),
+    problem: `queues grow and have no consumer: ${joinNames(shown)}`,
+    advice: lines(
+      `Start their consumers. If these run, see whether the broker refuses them: ${commandToType('doctor')}`,
+      `See who publishes: ${publishers}`,
+    ),
+  });
+}

@@ -1,0 +1,346 @@
+import { ApiRefused } from '../../api/errors.js';
+import { type ManagementApi, path } from '../../api/management-api.js';
+import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.js';
+import { hasQueueTotals } from '../../api/unlisted-queues.js';
+import { collectItems } from '../../async/items.js';
+import { type CliError, NotFound, NotPermitted } from '../../errors.js';
+import { commandToType, lines } from '../../text/advice.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { hiddenVhosts, hiddenVhostsReason, queueWithoutStatistics, statisticsOff } from '../facts/missing-data.js';
+import { askEach, firstNode, type NamedNode } from '../facts/node-queries.js';
+import { isOutOfService, type ScannedQueue, scanQueues } from '../facts/queue-scan.js';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
+import {
+  formatNumber,
+  type HealthFinding,
+  joinNames,
+  levelOf,
+  mergeOutcomes,
+  namesOf,
+  notChecked,
+  type Outcome,
+  outcome,
+  type QueueId,
+  queueName,
+  queueNames,
+  queueSubjects,
+  type Thresholds,
+  thresholdText,
+} from '../finding.js';
+import { expiringFinding, leaseColumns, leaseOf } from './leases.js';
+import {
+  hasStaleMirror,
+  lacksMirrors,
+  type MirroredQueue,
+  missingMirrorsFinding,
+  staleMirrorsFinding,
+} from './mirrors.js';
+import { flowWatcher } from './queue-flow.js';
+import { type CriticalQueue, queuesInAnswer } from './quorum.js';
+
+/**
+ * Finds queues and streams that are down, leaderless or long, or have unsynchronised mirrors or many unacknowledged
+ * messages.
+ */
+export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
+  const unelected = firstNode(snapshot, 'leaders', async ({ node, name }) => {
+    const queues = (await withoutElectedLeader({ node, name })) ?? [];
+    return queues.length === 0 ? [] : [leaderlessFinding(queues)];
+  });
+  return mergeLeaderless(mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected])));
+}
+
+async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
+  const mayHaveMirrors = answering(snapshot.nodes).some(({ overview }) =>
+    hasFeature(overview.rabbitmq_version ?? '', 'mirrored_queues'),
+  );
+  const checks: readonly QueueCheck[] = [
+    'leaders',
+    ...(mayHaveMirrors ? ['mirrors' as const] : []),
+    'leases',
+    'queue-length',
+    'unacknowledged',
+  ];
+  const all = [...checks, 'dropped', 'unconsumed'] as const;
+  const parts: Outcome[] = [];
+  const failure = await firstNode(snapshot, 'leaders', async (member) => {
+    parts.push(await judgeQueues(member, checks, snapshot));
+    const hidden = await (snapshot.hiddenVhosts?.() ?? hiddenVhosts(member.node.api));
+    if (hidden.length > 0) parts.push(notChecked(all, hiddenVhostsReason(hidden)));
+    return [];
+  });
+  // All these checks read the same list, so its failure applies to each.
+  const reasons = [
+    ...failure.found.map(() => 'the queues could not be listed'),
+    ...failure.notChecked.map(({ reason }) => reason),
+  ];
+  return mergeOutcomes([...parts, outcome(failure.found), ...reasons.map((reason) => notChecked(all, reason))]);
+}
+
+type QueueCheck = 'leaders' | 'mirrors' | 'leases' | 'queue-length' | 'unacknowledged';
+
+interface Amount {
+  readonly queue: QueueId;
+  readonly count: number;
+  readonly isStream: boolean;
+}
+
+async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[], snapshot: Snapshot): Promise<Outcome> {
+  const { limits, apiOnly, onQueue } = snapshot;
+  const flow = flowWatcher(member, snapshot);
+  const leaderless: QueueId[] = [];
+  const mirrors: MirroredQueue[] = [];
+  const unmirrored: MirroredQueue[] = [];
+  const canMirror = member.view.filter(({ running }) => running).length > 1;
+  // With these settings, a queue keeps listing mirrors that are gone (3.13.7).
+  const listsOldMirrors = member.overview.disable_stats === true && member.overview.enable_queue_totals === true;
+  const expiring: Queue[] = [];
+  const large = { 'queue-length': [] as Amount[], unacknowledged: [] as Amount[] };
+  const unknown: Record<QueueCheck, string[]> = {
+    leaders: [],
+    mirrors: [],
+    leases: [],
+    'queue-length': [],
+    unacknowledged: [],
+  };
+  const visit = ({ queue, hasStatistics }: ScannedQueue) => {
+    onQueue?.(queue);
+    flow.visit({ queue, hasStatistics });
+    const name = queueName(queue.vhost, queue.name);
+    const isStream = queue.type === 'stream';
+    const measure = (check: keyof typeof large, count: number | undefined) => {
+      if (count !== undefined && levelOf(check, count, limits) !== 'ok') large[check].push({ queue, count, isStream });
+      // A queue that is down may report 0 or an old count.
+      else if (count === undefined || isOutOfService(queue)) unknown[check].push(name);
+    };
+    if (isLeaderless(queue)) leaderless.push(queue);
+    else if (queue.state === undefined || isStreamWithoutPlacement(queue)) unknown.leaders.push(name);
+    if (!hasStatistics && hasUnknownMirrors(queue, listsOldMirrors)) unknown.mirrors.push(name);
+    else if (hasStaleMirror(queue)) mirrors.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
+    else if (canMirror && lacksMirrors(queue)) unmirrored.push({ name: queue.name ?? '', vhost: queue.vhost ?? '/' });
+    const lease = leaseOf(queue);
+    if (lease === 'runs out') expiring.push(queue);
+    else if (lease === 'unknown') unknown.leases.push(name);
+    measure('queue-length', queue.messages);
+    if (!isStream) measure('unacknowledged', queue.messages_unacknowledged);
+  };
+  await scanQueues(member, apiOnly, visit, [...new Set([...flow.columns, ...leaseColumns])]);
+  const cause = member.overview.disable_stats === true ? statisticsOff : queueWithoutStatistics;
+  const judged = outcome(
+    [
+      ...(leaderless.length === 0 ? [] : [leaderlessFinding(leaderless)]),
+      ...(mirrors.length === 0 ? [] : [staleMirrorsFinding(mirrors)]),
+      ...(unmirrored.length === 0 ? [] : [missingMirrorsFinding(unmirrored)]),
+      ...(expiring.length === 0 ? [] : [expiringFinding(expiring)]),
+      ...thresholdFindings('queue-length', large['queue-length'], limits),
+      ...thresholdFindings('unacknowledged', large.unacknowledged, limits),
+    ],
+    checks
+      .filter((check) => unknown[check].length > 0)
+      .map((check) => ({ check, reason: `unknown for ${joinNames(unknown[check])}, because ${cause}` })),
+  );
+  return mergeOutcomes([judged, await flow.judge()]);
+}
+
+/** Only a policy adds mirrors. A queue that reports no count has not reported its policy either. */
+function hasUnknownMirrors(queue: Queue, areOld: boolean): boolean {
+  const { type, policy, messages, exclusive, slave_nodes: mirrors, effective_policy_definition: definition } = queue;
+  if (type !== 'classic' || exclusive) return false;
+  // Only the policy's definition tells whether an empty list is a fault.
+  if (Array.isArray(mirrors)) return areOld || (mirrors.length === 0 && definition === undefined);
+  return Boolean(policy) || messages === undefined;
+}
+
+/** With `management.enable_queue_totals`, the list never names the node of a stream. */
+const isStreamWithoutPlacement = ({ type, state, leader, node }: Queue): boolean =>
+  type === 'stream' && state === 'running' && leader === undefined && node === undefined;
+
+/** Lists the longest queue first; it determines the level. */
+function thresholdFindings(
+  check: 'queue-length' | 'unacknowledged',
+  amounts: readonly Amount[],
+  limits: Thresholds,
+): readonly HealthFinding[] {
+  const sorted = amounts.toSorted((a, b) => b.count - a.count);
+  const most = sorted[0]?.count;
+  if (most === undefined) return [];
+  const level = levelOf(check, most, limits);
+  if (level === 'ok') return [];
+  const streams = queueNames(sorted.filter(({ isStream }) => isStream).map(({ queue }) => queue));
+  const shown = joinNames(
+    sorted.map(({ queue, count }) => `${queueName(queue.vhost, queue.name)} (${formatNumber(count)})`),
+  );
+  const what = check === 'queue-length' ? 'messages' : 'unacknowledged messages';
+  const threshold = thresholdText(check, sorted.length > 1 ? 'warning' : level, limits);
+  return [
+    {
+      check,
+      level,
+      objects: queueSubjects(sorted.map(({ queue }) => queue)),
+      value: most,
+      problem: `queues have ${threshold} ${what}: ${shown}`,
+      advice: lines(streams.length < sorted.length && advice[check](), streams.length > 0 && streamAdvice(streams)),
+    },
+  ];
+}
+
+const advice = {
+  'queue-length': () =>
+    `They need more or faster consumers, or a limit by policy if old messages may be lost. List the consumers: ${commandToType('list_consumers', [], { 'all-vhosts': true })}`,
+  unacknowledged: () =>
+    lines(
+      `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,
+      'Let them acknowledge each message, and give them a prefetch. Restarting a stuck consumer returns its messages to the queue.',
+    ),
+} as const;
+
+const streamAdvice = (names: readonly string[]): string =>
+  `Consumers do not shorten a stream (${joinNames(names)}). Limit it with max-age or max-length-bytes in a policy, or raise --queue-length.`;
+
+/** Merges the leaderless queues from both sources into one finding. */
+function mergeLeaderless(all: Outcome): Outcome {
+  const { found } = all;
+  const both = found.filter(({ check, objects }) => check === 'leaders' && objects !== undefined);
+  const queues = both.flatMap(({ objects = [] }) => objects);
+  const rest = found.filter((finding) => !both.includes(finding));
+  return { ...all, found: [...(queues.length === 0 ? [] : [leaderlessFinding(queues)]), ...rest] };
+}
+
+/** Describes queues that are down or have no leader, each once. */
+export function leaderlessFinding(queues: readonly QueueId[]): HealthFinding {
+  const byName = new Map(queues.map((queue) => [queueName(queue.vhost, queue.name), queue]));
+  return {
+    check: 'leaders',
+    level: 'critical',
+    objects: queueSubjects([...byName.values()]),
+    problem: `queues without a leader, or down: ${joinNames([...byName.keys()])}`,
+    advice: `Start the nodes that have their replicas. List those nodes: ${commandToType('list_queues', ['name', 'type', 'state', 'members'], { 'all-vhosts': true })}`,
+  };
+}
+
+/** Returns the queues and streams that have no leader or are not running, as `VHOST NAME`. Throws API errors. */
+export async function listLeaderlessQueues(via: NamedNode): Promise<readonly string[]> {
+  const list = (await hasQueueTotals(via.node.api)) ? queueItemsWithDown : queueItems;
+  const queues = await collectItems(list(via.node.api, undefined, ['type', 'state', 'leader', 'node']));
+  return queues.filter(isLeaderless).map(({ vhost, name }) => `${vhost} ${name}`);
+}
+
+/** Needs the columns type, state, leader and node. A quorum queue that has lost its majority still names its last leader. */
+export function isLeaderless(queue: Queue): boolean {
+  const { state, type, leader, node } = queue;
+  if (isOutOfService(queue)) return true;
+  return type !== 'classic' && state !== undefined && !(leader ?? node) && !isStreamWithoutPlacement(queue);
+}
+
+/**
+ * Returns the quorum queues of all virtual hosts that this member sees without an elected leader. Undefined before 4.1,
+ * which lacks the check. Throws API errors.
+ */
+export async function withoutElectedLeader({ node }: NamedNode): Promise<readonly CriticalQueue[] | undefined> {
+  try {
+    await node.api.request('GET', path`health/checks/quorum-queues-without-elected-leaders/all-vhosts`);
+    return [];
+  } catch (error) {
+    if (error instanceof NotFound) return undefined;
+    if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
+    return queuesInAnswer(error.answer, String(error.answer.reason ?? error.message));
+  }
+}
+
+/** The queues of `health --queues`. */
+export interface NamedQueues {
+  readonly vhost: string;
+  readonly names: readonly string[];
+  readonly minConsumers: number | undefined;
+}
+
+/**
+ * Checks that the queues exist and have enough consumers. The user asked for these very queues, so an unknown result is
+ * a warning: an alert must not end only because the numbers are missing.
+ */
+export async function checkNamedQueues({ nodes }: Snapshot, wanted: NamedQueues): Promise<Outcome> {
+  const { found, unchecked } = await askEach(answering(nodes).slice(0, 1), async ({ node }) => {
+    const queues = await findQueues(node.api, wanted);
+    return [...missingQueues(queues, wanted), ...missingConsumers(queues, wanted)];
+  });
+  return outcome(
+    [...found, ...unchecked.flatMap(({ error }) => unlisted(error, wanted))],
+    unchecked.map(() => ({ check: 'consumers', reason: 'the queues could not be listed' })),
+  );
+}
+
+async function findQueues(api: ManagementApi, { vhost, names, minConsumers }: NamedQueues): Promise<readonly Queue[]> {
+  const wanted = new Set<string | undefined>(names);
+  const found: Queue[] = [];
+  const list = (await hasQueueTotals(api)) ? queueItemsWithDown : queueItems;
+  for await (const batch of list(api, vhost, [minConsumers === undefined ? 'name' : 'consumers']))
+    found.push(...batch.filter(({ name }) => wanted.has(name)));
+  return found;
+}
+
+const queuesIn = (vhost: string, names: readonly string[]) => queueSubjects(names.map((name) => ({ vhost, name })));
+
+function missingQueues(queues: readonly Queue[], { vhost, names: wanted }: NamedQueues): readonly HealthFinding[] {
+  const existing = new Set(queues.map(({ name }) => name));
+  const objects = queuesIn(
+    vhost,
+    wanted.filter((name) => !existing.has(name)),
+  );
+  const names = namesOf(objects);
+  if (names.length === 0) return [];
+  return [
+    {
+      check: 'queues',
+      level: 'critical',
+      objects,
+      problem: `${joinNames(names)} ${names.length === 1 ? 'does' : 'do'} not exist`,
+      advice: `Check the names and -p, or start the application that declares the queues. List all queues: ${commandToType('list_queues', [], { 'all-vhosts': true })}`,
+    },
+  ];
+}
+
+function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: NamedQueues): readonly HealthFinding[] {
+  if (minConsumers === undefined) return [];
+  const label = ({ name }: Queue) => queueName(vhost, name);
+  const subjects = (some: readonly Queue[]) => queueSubjects(some.map(({ name }) => ({ vhost, name })));
+  const few = queues.filter(({ consumers }) => typeof consumers === 'number' && consumers < minConsumers);
+  const unknown = queues.filter(({ consumers }) => typeof consumers !== 'number');
+  const count = ({ consumers }: Queue) => (consumers === 0 ? 'none' : `${consumers} of ${minConsumers}`);
+  const list = `List the consumers: ${commandToType('list_consumers', [], { vhost })}`;
+  const findings: readonly HealthFinding[] = [
+    {
+      check: 'consumers',
+      level: 'critical',
+      objects: subjects(few),
+      problem: joinNames(few.map((queue) => `${label(queue)} has ${count(queue)}`)),
+      advice: `Start the applications that consume from these queues. ${list}`,
+    },
+    {
+      check: 'consumers',
+      level: 'warning',
+      objects: subjects(unknown),
+      problem: `the server reports no count for ${joinNames(unknown.map(label))}`,
+      advice: `The queue is new or down, or the server keeps no statistics. ${list}`,
+    },
+  ];
+  return findings.filter(({ objects = [] }) => objects.length > 0);
+}
+
+function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly HealthFinding[] {
+  const grant = `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
+  // 4.3 also answers 404 to a user without access.
+  if (error instanceof NotFound)
+    return [
+      {
+        check: 'queues',
+        level: 'critical',
+        objects: queuesIn(vhost, names),
+        problem: `the virtual host ${vhost} does not exist, or the user has no access to it`,
+        advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
+      },
+    ];
+  const advice = error instanceof NotPermitted ? grant : 'Try again, with a longer --timeout if the node is busy.';
+  return [
+    { check: 'queues', level: 'warning', problem: `cannot list the queues in ${vhost}: ${error.message}`, advice },
+  ];
+}

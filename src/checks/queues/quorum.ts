@@ -1,0 +1,209 @@
+import { ApiRefused } from '../../api/errors.js';
+import { path } from '../../api/management-api.js';
+import type { Queue } from '../../api/queues.js';
+import { asRecord } from '../../api/shapes.js';
+import { hasNotConnected } from '../../cluster/tool-connection.js';
+import { CheckFailed, NotFound } from '../../errors.js';
+import { listPlacements } from '../../queues/queue-replicas.js';
+import { commandToType, lines } from '../../text/advice.js';
+import {
+  askNodeTool,
+  askNodeToolOrThrow,
+  eachNode,
+  failedServerCheck,
+  type NamedNode,
+  runsWith,
+} from '../facts/node-queries.js';
+import { askedDirectly, membersOf, type Snapshot } from '../facts/snapshot.js';
+import { type HealthFinding, joinNames, type Outcome, queueNames, queueSubjects } from '../finding.js';
+import { replicaAdvice, withMembers } from './replica-commands.js';
+
+/**
+ * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot
+ * fix are reported separately. Calls `placements` only if a queue is critical.
+ */
+export async function checkQuorum(
+  member: NamedNode,
+  members: readonly string[],
+  placements: Placements = listPlacements,
+): Promise<readonly HealthFinding[]> {
+  const critical = await quorumCritical(member);
+  if (critical.length === 0) return [];
+  const queues = await placements(member.node);
+  const structural = underReplicated(critical, queues, members);
+  const isStructural = new Set(structural);
+  const degraded = critical.filter((queue) => !isStructural.has(queue));
+  const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
+  const found: HealthFinding[] = [];
+  if (structural.length > 0) {
+    const problem = `queues have too few replicas to stay available without this node: ${joinNames(queueNames(structural))}`;
+    const advice = lines(...replicaAdvice(withMembers(structural, queues, members), members));
+    found.push({ ...finding, lasting: 'structural', objects: queueSubjects(structural), problem, advice });
+  }
+  if (degraded.length > 0) {
+    const problem = `queues would lose their majority without this node: ${joinNames(queueNames(degraded))}`;
+    const advice = `Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
+    found.push({ ...finding, lasting: 'transient', objects: queueSubjects(degraded), problem, advice });
+  }
+  return found;
+}
+
+type Placements = typeof listPlacements;
+
+/** Runs `checkQuorum` on each node. The nodes share one list of queues. */
+export function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
+  let list: ReturnType<Placements> | undefined;
+  const shared: Placements = (node) => {
+    list ??= listPlacements(node);
+    return list;
+  };
+  return eachNode(askedDirectly(snapshot), 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes), shared));
+}
+
+/**
+ * A queue, stream or RabbitMQ component that would lose its majority or its only synchronised mirror if the node
+ * stopped now.
+ */
+export interface CriticalQueue {
+  readonly name: string;
+  readonly vhost: string;
+  readonly type: string;
+}
+
+/**
+ * Asks the node for its quorum-critical queues (the check is node-local) over HTTP, or through the node tool
+ * before 3.8.10. A drained node is inherently critical, so call this before draining. Throws API and node tool errors.
+ */
+export async function quorumCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {
+  return criticalQueues(member, 'node-is-quorum-critical', 'check_if_node_is_quorum_critical');
+}
+
+/** Like `quorumCritical`, without HTTP, which an unclustered node may refuse. */
+export const quorumCriticalByTool = (member: NamedNode): Promise<readonly CriticalQueue[]> =>
+  viaNodeTool(member, 'check_if_node_is_quorum_critical');
+
+/** Runs a server check that names queues, over HTTP or else with the node tool. */
+export async function criticalQueues(
+  member: NamedNode,
+  check: string,
+  command: string,
+): Promise<readonly CriticalQueue[]> {
+  try {
+    await member.node.api.request('GET', path`health/checks/${check}`);
+    return [];
+  } catch (error) {
+    if (error instanceof NotFound) return viaNodeTool(member, command);
+    if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
+    return queuesInAnswer(error.answer, String(error.answer.reason ?? error.message));
+  }
+}
+
+async function viaNodeTool(member: NamedNode, command: string): Promise<readonly CriticalQueue[]> {
+  const { code, json, stderr } = await askNodeTool(member, 'rabbitmq-queues', command);
+  if (code === 0) return [];
+  if (code !== 69 || !Array.isArray(json.queues)) {
+    throw new CheckFailed(`rabbitmq-queues ${command} failed on ${member.name} with code ${code}`, {
+      node: member.name,
+      hint: stderr || JSON.stringify(json),
+    });
+  }
+  return queuesInAnswer(json, String(json.message ?? command));
+}
+
+/** A failed check that names no queue still counts as failed. */
+export function queuesInAnswer(answer: Readonly<Record<string, unknown>>, reason: string): readonly CriticalQueue[] {
+  const queues = Array.isArray(answer.queues) ? answer.queues.map(asRecord) : [];
+  if (queues.length === 0) return [{ name: reason, vhost: '', type: '' }];
+  return queues.map((queue) => ({
+    name: String(queue.name ?? queue.readable_name ?? ''),
+    // RabbitMQ's internal Raft components have no virtual host: "(not applicable)".
+    vhost: String(queue.virtual_host ?? '').replace(/^\(not applicable\)$/, ''),
+    type: String(queue.type ?? ''),
+  }));
+}
+
+/**
+ * Returns the quorum-critical queues for which waiting cannot help: they fail the "quorum + 1" test even with every
+ * replica up (rabbit_quorum_queue:filter_quorum_critical/3). This happens with one or two replicas, with replicas on
+ * forgotten nodes, and with RabbitMQ's internal Raft components in a two-node cluster. `nodes` are the cluster's
+ * members. Throws API errors.
+ */
+export async function findUnderReplicated(
+  critical: readonly CriticalQueue[],
+  via: NamedNode,
+  nodes: readonly string[],
+): Promise<readonly CriticalQueue[]> {
+  if (critical.length === 0) return [];
+  return underReplicated(critical, await listPlacements(via.node), nodes);
+}
+
+/** Like `findUnderReplicated`, with the queues and their members already fetched. */
+function underReplicated(
+  critical: readonly CriticalQueue[],
+  queues: readonly Queue[],
+  nodes: readonly string[],
+): readonly CriticalQueue[] {
+  const replicas = new Map(queues.map((queue) => [`${queue.vhost}\0${queue.name}`, queue.members]));
+  return critical.filter(({ vhost, name }) => {
+    const all = replicas.get(`${vhost}\0${name}`) ?? nodes;
+    return all.filter((node) => nodes.includes(node)).length <= Math.floor(all.length / 2) + 1;
+  });
+}
+
+/**
+ * True if new quorum queue replicas on this member are still catching up. False before 3.13, which lacks the check.
+ * Throws the node tool's errors.
+ */
+export async function initialSyncPending(member: NamedNode): Promise<boolean> {
+  if (!(await runsWith(member, 'initial_sync_check'))) return false;
+  const check = 'check_if_new_quorum_queue_replicas_have_finished_initial_sync';
+  const { code, stderr } = await askNodeTool(member, 'rabbitmq-queues', check);
+  if (code === 0) return false;
+  if (code === 69 && !hasNotConnected(stderr)) return true;
+  throw new CheckFailed(`${member.name} does not say whether its new replicas have synchronised (code ${code})`, {
+    node: member.name,
+    hint: stderr,
+  });
+}
+
+/** Checks that this node's metadata store exists and has data (reported since 4.0.6). */
+export async function checkMetadataStore({ node, name }: NamedNode): Promise<readonly HealthFinding[]> {
+  const problem = await metadataStoreProblem({ node, name });
+  return problem === undefined ? [] : [metadataStoreFinding(name, problem)];
+}
+
+/** Describes a problem of the metadata store that the node `name` sees. */
+export function metadataStoreFinding(name: string, problem: string): HealthFinding {
+  return {
+    check: 'metadata-store',
+    level: 'critical',
+    node: name,
+    problem: `the metadata store is unhealthy: ${problem}`,
+    advice: `A majority of its members must be running. List them: ${commandToType('metadata_store_status', [], { node: name })}`,
+  };
+}
+
+/**
+ * Returns the server's description of a problem with this member's metadata store. Undefined if it is healthy, and
+ * before 4.0.6, which lacks the check.
+ */
+async function metadataStoreProblem(member: NamedNode): Promise<string | undefined> {
+  const answer = await failedServerCheck(member, path`health/checks/metadata-store/initialized/with-data`);
+  return answer === undefined || answer === 'unknown' ? undefined : String(answer.reason ?? 'not initialised');
+}
+
+/**
+ * Returns the problem that this member sees in Khepri's Raft group; undefined if the group has one leader and includes
+ * every member. Throws the node tool's errors (`rabbitmq-diagnostics metadata_store_status`).
+ */
+export async function metadataGroupProblem(via: NamedNode, members: readonly string[]): Promise<string | undefined> {
+  const { json } = await askNodeToolOrThrow(via, 'rabbitmq-diagnostics', 'metadata_store_status');
+  const rows = Object.values(json).map(asRecord);
+  const states = new Map(rows.map((row) => [String(row['Node Name']), String(row['Raft State'])]));
+  const leaders = [...states.values()].filter((state) => state === 'leader').length;
+  if (leaders !== 1) return leaders === 0 ? 'it has no leader' : `it has ${leaders} leaders`;
+  const missing = members.filter((name) => !states.has(name));
+  if (missing.length > 0) return `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} not in its group`;
+  const out = [...states].filter(([, state]) => state !== 'leader' && state !== 'follower');
+  return out.length === 0 ? undefined : out.map(([name, state]) => `${name} is ${state}`).join(', ');
+}

@@ -1,0 +1,100 @@
+import type { Fields } from '../../api/definitions.js';
+import type { ManagementApi } from '../../api/management-api.js';
+import { listParameters } from '../../api/parameters.js';
+import { listPolicies, type PolicyKind } from '../../api/policies.js';
+import { queueItems } from '../../api/queues.js';
+import { bindingItems, exchangeItems } from '../../api/topology.js';
+import { collectItems } from '../../async/items.js';
+import { NotPermitted } from '../../errors.js';
+import { gainsFeature } from '../../versions/capabilities.js';
+import { refusalRules } from '../../versions/refusals/refusals.js';
+import { entersSpan } from '../../versions/upgrade-path.js';
+import { joinNames, queueName } from '../finding.js';
+
+/**
+ * Applies `judge` to the objects of these kinds that the user may see. Returns each distinct problem with all its
+ * `members`, and a text that names the first `objects`, such as `queue orders in shop`. Throws API errors.
+ */
+export async function judgeDefinitions<Found extends { readonly problem: string }>(
+  api: ManagementApi,
+  kinds: readonly LiveKind[],
+  judge: (kind: LiveKind, object: Fields) => readonly Found[],
+  ignores?: (kind: LiveKind, object: Fields) => boolean,
+): Promise<readonly (Found & { readonly objects: string; readonly members: readonly LiveObject[] })[]> {
+  const groups = new Map<string, { found: Found; names: string[]; members: LiveObject[] }>();
+  for (const kind of kinds) {
+    for await (const batch of listed(api, kind)) {
+      for (const fields of batch) {
+        const { vhost = '/', name = '' } = fields;
+        // The table refuses the names that the server generates, and would ignore the arguments of such queues.
+        const object = kind === 'queues' && name.startsWith('amq.') ? { ...fields, name: `"${name}"` } : { ...fields };
+        for (const found of ignores?.(kind, object) ? [] : judge(kind, object)) {
+          const group = groups.get(found.problem) ?? { found, names: [], members: [] };
+          group.members.push({ kind, vhost, name, fields: { ...fields } });
+          group.names.push(`${singular[kind].replace('_', ' ')} ${queueName(vhost, object.name)}`);
+          groups.set(found.problem, group);
+        }
+      }
+    }
+  }
+  return [...groups.values()].map(({ found, names, members }) => ({ ...found, members, objects: joinNames(names) }));
+}
+
+export const singular = {
+  queues: 'queue',
+  policies: 'policy',
+  operator_policies: 'operator_policy',
+  bindings: 'binding',
+  parameters: 'parameter',
+} as const;
+
+export type LiveKind = keyof typeof singular;
+
+export interface LiveObject {
+  readonly kind: LiveKind;
+  readonly vhost: string;
+  readonly name: string;
+  readonly fields: Fields;
+}
+
+export const queuesAndPolicies: readonly LiveKind[] = ['policies', 'operator_policies', 'queues'];
+
+/** The list of bindings is long, so it is read only for an upgrade that brings a rule for them. */
+export function refusableKinds(from: string, to: string): readonly LiveKind[] {
+  const limitsBindings = Object.values(refusalRules).some(
+    ({ kinds, since }) => kinds.includes('bindings') && since !== undefined && entersSpan({ since }, from, to),
+  );
+  return limitsBindings || gainsFeature(from, to, 'flag_needs_bound_queues')
+    ? [...queuesAndPolicies, 'bindings']
+    : queuesAndPolicies;
+}
+
+type Listed = { readonly vhost?: string; readonly name?: string };
+
+async function* listed(api: ManagementApi, kind: LiveKind): AsyncIterable<readonly Listed[]> {
+  if (kind === 'queues')
+    yield* queueItems(api, undefined, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
+  else if (kind === 'parameters') yield await listParameters(api);
+  else if (kind !== 'bindings') yield await visiblePolicies(api, kind === 'policies' ? kind : 'operator-policies');
+  else {
+    const withSourceType = sourceTypeAdder(await collectItems(exchangeItems(api, undefined, ['name', 'type'])));
+    for await (const bindings of bindingItems(api, undefined, ['source', 'destination', 'routing_key']))
+      yield bindings.map((binding) => ({ ...withSourceType(binding), name: bindingName(binding) }));
+  }
+}
+
+/** `health` accepts users who may not list policies. */
+const visiblePolicies = (api: ManagementApi, kind: PolicyKind) =>
+  listPolicies(api, undefined, kind).catch((error: unknown) => {
+    if (error instanceof NotPermitted) return [];
+    throw error;
+  });
+
+/** Returns a function that gives a binding the `source_type` that the table of refusals reads. */
+export function sourceTypeAdder(exchanges: readonly Fields[]): (binding: Fields) => Fields {
+  const types = new Map(exchanges.map(({ vhost, name, type }) => [`${vhost}\0${name}`, type]));
+  return (binding) => ({ ...binding, source_type: types.get(`${binding.vhost}\0${binding.source}`) });
+}
+
+export const bindingName = ({ source, destination, routing_key: key }: Fields): string =>
+  `${key} from ${source} to ${destination}`;

@@ -1,0 +1,139 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.js';
+import { type Queue, queueItems } from '../../api/queues.js';
+import { exchangeItems } from '../../api/topology.js';
+import { CliError, Interrupted, NotOverHttp } from '../../errors.js';
+import { type PolicyTarget, patternMatches, policiesThatMatch } from '../../queues/policies.js';
+import { commandToType } from '../../text/advice.js';
+import { type HealthNote, joinNames, queueName, type Subject } from '../finding.js';
+import { type IdlePolicy, idleNotes, visitIdle } from './idle-policies.js';
+
+/** Queues and exchanges may share a name, so a note also says the kind. */
+export const noteNames = (objects: readonly Subject[]): readonly string[] =>
+  objects.map(({ kind, vhost, name }) => `${kind} ${queueName(vhost, name)}`);
+
+/** Policies of one kind in one virtual host. Only these compete for an object. */
+interface Rivals {
+  readonly kind: PolicyKind;
+  readonly policies: readonly Policy[];
+  /** The objects by the policies that share the highest priority for them. */
+  readonly ties: Map<string, { readonly tied: readonly Policy[]; readonly objects: Subject[] }>;
+}
+
+/**
+ * Finds queues and exchanges for which several policies have the highest priority. RabbitMQ applies one of them, and
+ * does not define which. Also finds policies that apply to nothing; `inUse` has those that are known to apply. What
+ * cannot be compared becomes a note as well.
+ */
+export async function findPolicyTies(
+  api: ManagementApi,
+  version: string,
+  inUse: ReadonlySet<string>,
+): Promise<readonly HealthNote[]> {
+  try {
+    return await comparePolicies(api, version, inUse);
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    const advice = 'Try again, or omit this comparison with --skip policies.';
+    return [{ check: 'policies', level: 'ok', problem: `priorities were not compared: ${error.message}`, advice }];
+  }
+}
+
+async function comparePolicies(
+  api: ManagementApi,
+  version: string,
+  inUse: ReadonlySet<string>,
+): Promise<readonly HealthNote[]> {
+  const { rivals, idle } = await suspectsByVhost(api, inUse);
+  if (rivals.size + idle.size === 0) return [];
+  const unknown = new Set<Subject>();
+  const visit = (vhost: string, target: PolicyTarget) => {
+    const isQueue = target.queueType !== undefined;
+    const object = { kind: isQueue ? 'queue' : 'exchange', vhost, name: target.name } as const;
+    if (target.name !== '') visitIdle(idle.get(vhost) ?? new Set(), target, version);
+    for (const { kind, policies, ties } of rivals.get(vhost) ?? []) {
+      if (!isQueue && (kind === 'operator-policies' || target.name === '')) continue;
+      const tied = highest(policies, target, version);
+      if (tied === undefined) unknown.add(object);
+      if (tied === undefined || tied.length < 2) continue;
+      const key = JSON.stringify(tied.map((policy) => policy.name));
+      const tie = ties.get(key) ?? { tied, objects: [] };
+      tie.objects.push(object);
+      ties.set(key, tie);
+    }
+  };
+  for await (const queues of queueItems(api, undefined, ['type']))
+    for (const { vhost = '', name = '', type = '' } of queues) visit(vhost, { name, queueType: type });
+  for await (const exchanges of exchangeItems(api, undefined, ['name']))
+    for (const { vhost = '', name = '' } of exchanges) visit(vhost, { name });
+  const notes = [...rivals.values()]
+    .flat()
+    .flatMap(({ kind, ties }) => [...ties.values()].map(({ tied, objects }) => tieNote(kind, tied, objects)));
+  const unused = idleNotes([...idle.values()].flatMap((some) => [...some]));
+  return [...notes, ...unused, ...(unknown.size === 0 ? [] : [unknownNote([...unknown])])];
+}
+
+/** Records the policies that a queue has. */
+export function markPolicies(inUse: Set<string>, { vhost, policy, operator_policy: operator }: Queue): void {
+  if (policy) inUse.add(policyKey('policies', vhost, policy));
+  if (operator) inUse.add(policyKey('operator-policies', vhost, operator));
+}
+
+const policyKey = (kind: PolicyKind, vhost = '', name = ''): string => `${kind}\0${vhost}\0${name}`;
+
+/** Omits the policies that are in use and have their own priority, so that most clusters need no list of objects. */
+async function suspectsByVhost(api: ManagementApi, inUse: ReadonlySet<string>) {
+  const rivals = new Map<string, readonly Rivals[]>();
+  const idle = new Map<string, Set<IdlePolicy>>();
+  for (const kind of ['policies', 'operator-policies'] as const) {
+    const byVhost = new Map<string, readonly Policy[]>();
+    for (const policy of await listPolicies(api, undefined, kind))
+      byVhost.set(policy.vhost ?? '', [...(byVhost.get(policy.vhost ?? '') ?? []), policy]);
+    for (const [vhost, policies] of byVhost) {
+      if (sharePriority(policies))
+        rivals.set(vhost, [...(rivals.get(vhost) ?? []), { kind, policies, ties: new Map() }]);
+      for (const policy of policies.filter(({ name }) => !inUse.has(policyKey(kind, vhost, name))))
+        idle.set(vhost, (idle.get(vhost) ?? new Set<IdlePolicy>()).add({ kind, policy, rivals: policies }));
+    }
+  }
+  return { rivals, idle };
+}
+
+const sharePriority = (policies: readonly Policy[]): boolean =>
+  new Set(policies.map(({ priority = 0 }) => priority)).size < policies.length;
+
+/** The matching policies of the highest priority; empty if no tie is possible, undefined if only the broker knows. */
+function highest(policies: readonly Policy[], target: PolicyTarget, version: string): readonly Policy[] | undefined {
+  const candidates = policies.filter(({ pattern = '' }) => patternMatches(pattern, target.name) !== false);
+  if (!sharePriority(candidates)) return [];
+  try {
+    const matching = policiesThatMatch(candidates, target, version);
+    return matching.filter(({ priority }) => priority === matching[0]?.priority);
+  } catch (error) {
+    if (error instanceof NotOverHttp) return undefined;
+    throw error;
+  }
+}
+
+function tieNote(kind: PolicyKind, tied: readonly Policy[], objects: readonly Subject[]): HealthNote {
+  const policies = tied.map(({ name = '' }) => name).toSorted();
+  const { vhost, priority = 0 } = tied[0] ?? {};
+  const [first = ''] = policies;
+  const operator = kind === 'operator-policies';
+  const raise = commandToType('update_policy', [first], { vhost, operator, priority: String(priority + 1) });
+  return {
+    check: 'policies',
+    level: 'ok',
+    objects,
+    problem: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(noteNames(objects))}`,
+    advice: `Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
+  };
+}
+
+const unknownNote = (objects: readonly Subject[]): HealthNote => ({
+  check: 'policies',
+  level: 'ok',
+  objects,
+  problem: `policies of equal priority may match ${joinNames(noteNames(objects))}; only the broker can match their keys or patterns`,
+  advice: `Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
+});

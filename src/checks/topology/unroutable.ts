@@ -1,0 +1,131 @@
+import { type Channel, type Connection, channelItems } from '../../api/connections.js';
+import { type ManagementApi, path } from '../../api/management-api.js';
+import { statisticsModeOf } from '../../api/overview.js';
+import { asRecord, expectObject, rateOf, streamItems } from '../../api/shapes.js';
+import type { Exchange } from '../../api/topology.js';
+import { asUnknown } from '../../errors.js';
+import { clientText, groupClients } from '../../status/clients.js';
+import { commandToType, lines } from '../../text/advice.js';
+import { hasFeature } from '../../versions/capabilities.js';
+import { whyNoRates } from '../facts/missing-data.js';
+import { askEach } from '../facts/node-queries.js';
+import { recentGrowth, recently, recentQuery, totalOf } from '../facts/recent-counts.js';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
+import {
+  formatNumber,
+  joinNames,
+  levelOf,
+  mergeOutcomes,
+  notChecked,
+  noteOrFinding,
+  type Outcome,
+  outcome,
+  queueName,
+} from '../finding.js';
+
+const counters = ['drop_unroutable', 'return_unroutable'];
+
+/** Reads a counter as its present rate, or as its total if nothing is unroutable right now. */
+type Measure = (stats: unknown, counter: string) => number;
+
+/** Finds messages that reach no queue. It asks for exchanges and clients only if the overview has counted some. */
+export async function checkUnroutable(snapshot: Snapshot): Promise<Outcome> {
+  const [first] = answering(snapshot.nodes);
+  if (first === undefined) return outcome([]);
+  if (statisticsModeOf(first.overview) !== 'rates') return notChecked(['unroutable'], whyNoRates(first.overview));
+  const { found, unchecked } = await askEach([first], async () => [await findUnroutable(first, snapshot)]);
+  return mergeOutcomes([...found, ...unchecked.map(({ error }) => notChecked(['unroutable'], error.message))]);
+}
+
+async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNotes }: Snapshot): Promise<Outcome> {
+  const { api } = node;
+  const stats = overview.message_stats;
+  const [dropRate = 0, returnRate = 0] = counters.map((counter) => rateOf(stats, counter));
+  const rate = dropRate + returnRate;
+  if (totalOf(stats, ...counters) === 0 || (!hasNotes && levelOf('unroutable', rate, limits) === 'ok'))
+    return outcome([]);
+  const [dropped = 0, returned = 0] = rate > 0 ? [dropRate, returnRate] : await recentCounts(api);
+  const amount = dropped + returned;
+  if (amount <= 0) return outcome([]);
+  const measure: Measure = rate > 0 ? (all, counter) => rateOf(all, counter) ?? 0 : totalOf;
+  const [leaking = [], publishers = []] = await Promise.all([
+    leakingExchanges(api, measure).catch(asUnknown),
+    publishersOf(api, measure).catch(asUnknown),
+  ]);
+  // A direct reply leaves the default exchange without reaching a queue, so that one is named only for the rest.
+  const named = leaking.filter(({ name }) => name !== '');
+  const explained = named.reduce((sum, { gap }) => sum + gap, 0);
+  const exchanges = explained >= amount * 0.8 ? named : leaking;
+  const mayBeReplies =
+    hasFeature(overview.rabbitmq_version ?? '', 'direct_replies_count_as_unroutable') &&
+    exchanges.some(({ name }) => name === '');
+  const fate = returned === 0 ? 'dropped' : dropped === 0 ? 'returned' : 'dropped or returned';
+  const what = rate > 0 ? `messages a second reach no queue and are ${fate}` : `messages were ${fate} ${recently}`;
+  const where = exchanges.map(({ vhost, name }) => queueName(vhost, name || '(default)'));
+  const [worst] = exchanges;
+  return noteOrFinding(limits, {
+    check: 'unroutable',
+    value: mayBeReplies ? Math.min(rate, explained) : rate,
+    objects: [
+      ...exchanges.map(({ vhost, name }) => ({ kind: 'exchange', vhost, name }) as const),
+      ...publishers.map((name) => ({ kind: 'client', name }) as const),
+    ],
+    problem: [
+      `${formatNumber(amount)} ${what}`,
+      `exchange: ${joinNames(where) || 'unknown'}`,
+      `publisher: ${joinNames(publishers) || 'unknown, or no longer connected'}`,
+    ].join('; '),
+    advice: lines(
+      mayBeReplies &&
+        'This version also counts replies through direct reply-to on the default exchange, although they arrive.',
+      adviceFor(worst),
+    ),
+  });
+}
+
+function adviceFor(exchange: { readonly vhost: string; readonly name: string } | undefined) {
+  if (exchange === undefined)
+    return `Compare the routing keys of the publisher with the bindings: ${commandToType('list_bindings', [], { 'all-vhosts': true })}`;
+  const { vhost, name } = exchange;
+  if (name === '')
+    return `The routing key must be the name of a queue: ${commandToType('list_queues', ['name'], { vhost })}`;
+  const columns = ['source_name', 'routing_key', 'destination_name'];
+  return lines(
+    `Compare the routing keys of the publisher with the bindings: ${commandToType('list_bindings', columns, { vhost, filter: `source_name=${name}` })}`,
+    `Add a missing one: ${commandToType('declare_binding', [], { vhost, source: name, destination: 'QUEUE', 'routing-key': 'KEY' })}`,
+  );
+}
+
+async function recentCounts(api: ManagementApi): Promise<readonly number[]> {
+  const query = { ...recentQuery, columns: counters.map((counter) => `message_stats.${counter}_details`).join() };
+  const { message_stats: stats } = asRecord(await api.request('GET', path`overview`, { query }));
+  return counters.map((counter) => recentGrowth(stats, counter));
+}
+
+/** The server has no such count for an exchange, so this compares what enters it with what leaves. */
+async function leakingExchanges(api: ManagementApi, measure: Measure) {
+  const found: { vhost: string; name: string; gap: number }[] = [];
+  for await (const batch of streamItems<Exchange>(api, path`exchanges`, { columns: 'vhost,name,message_stats' }))
+    for (const { vhost = '/', name = '', message_stats: stats } of batch) {
+      const gap = measure(stats, 'publish_in') - measure(stats, 'publish_out');
+      if (gap > 0) found.push({ vhost, name, gap });
+    }
+  return found.toSorted((a, b) => b.gap - a.gap);
+}
+
+/** Names the clients of the five channels that count most. A list of all connections would cost more. */
+async function publishersOf(api: ManagementApi, measure: Measure): Promise<readonly string[]> {
+  const lost = ({ message_stats: stats }: Channel) => counters.reduce((sum, name) => sum + measure(stats, name), 0);
+  const columns = counters.flatMap((name) => [`message_stats.${name}`, `message_stats.${name}_details`]);
+  let worst: readonly Channel[] = [];
+  for await (const batch of channelItems(api, ['user', 'connection_details.name', ...columns]))
+    worst = [...worst, ...batch.filter((one) => lost(one) > 0)].toSorted((a, b) => lost(b) - lost(a)).slice(0, 5);
+  const connections = await Promise.all(
+    worst.map(async ({ user = '', connection_details: { name = '' } = {} }): Promise<Connection> => {
+      const query = { columns: 'client_properties.connection_name' };
+      const answer = await api.request('GET', path`connections/${name}`, { query }).catch(asUnknown);
+      return { ...expectObject<Connection>(api, answer ?? {}), user, name };
+    }),
+  );
+  return groupClients(connections).map(clientText);
+}
