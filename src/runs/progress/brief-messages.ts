@@ -2,7 +2,7 @@ import { groupByMessage } from '../../checks/finding.js';
 import type { StoredVerdict } from '../../checks/preflight/verdict.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { type Paint, painter } from '../../format/colours.js';
-import type { RunEvent } from '../records/event.js';
+import { flagOfNote, type RunEvent } from '../records/event.js';
 import type { Board } from './board.js';
 import { eventLines } from './event-text.js';
 import { verdictLines } from './plan-text.js';
@@ -38,7 +38,7 @@ export class BriefMessages {
         message: `enabled feature flags: ${this.#flags.splice(0).join(', ')}`,
       });
     }
-    const flag = event.event === 'note' ? /^feature flag (\S+) is enabled$/.exec(event.message)?.[1] : undefined;
+    const flag = event.event === 'note' ? flagOfNote(event.message) : undefined;
     if (flag !== undefined) this.#flags.push(flag);
     else if (event.event === 'verdict' && event.level !== 'ok') this.#verdicts.push(event);
     else if (isWorthKeeping(event, this.board)) this.#keep(event);

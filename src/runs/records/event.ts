@@ -121,3 +121,8 @@ export function exitCodeOf({ outcome, reason }: Pick<RunResult, 'outcome' | 'rea
   if (outcome === 'nothing-to-do' && detailed) return 2;
   return reason === 'interrupted' ? 130 : codes[outcome];
 }
+
+/** Journals have this note only as text. */
+export const flagNote = (flag: string): string => `feature flag ${flag} is enabled`;
+
+export const flagOfNote = (note: string): string | undefined => note.split(' ').find((word) => flagNote(word) === note);

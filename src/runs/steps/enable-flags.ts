@@ -9,6 +9,7 @@ import { CheckFailed } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import { allowsUnreachedNode, type Engine } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
+import { flagNote } from '../records/event.js';
 import { mendOldQueues } from './mend-old-queues.js';
 
 type FlagOptions = Pick<RunOptions, 'featureFlags' | 'khepri'>;
@@ -123,5 +124,5 @@ async function enable(engine: Engine, name: string, timeout: number): Promise<vo
   };
   const report = (reason: string) => emit({ event: 'waiting', state: 'flags', reason });
   await engine.stopwatch.waiting(() => waitUntil(isOn, { clock, signal, timeout, report, every: 1000 }));
-  emit({ event: 'note', message: `feature flag ${name} is enabled` });
+  emit({ event: 'note', message: flagNote(name) });
 }
