@@ -1,19 +1,9 @@
 import { ApiUnavailable } from '../api/errors.js';
 import { listFeatureFlags } from '../api/feature-flags.js';
 import { path } from '../api/management-api.js';
-import { asUnknown, NotPermitted, Unavailable } from '../errors.js';
+import { asUnknown } from '../errors.js';
 import { hasKhepri } from '../versions/khepri.js';
 import type { Cluster } from './cluster.js';
-import { readMemberView } from './member-states.js';
-
-/** Returns the members that are split off or `mayRunApart`. A user without the tag monitoring sees none. Throws API errors. */
-export async function readOtherSides(cluster: Cluster, signal: AbortSignal): Promise<readonly string[]> {
-  const view = await readMemberView(cluster.api, { signal }).catch((error: unknown) =>
-    error instanceof NotPermitted ? { missing: [], split: [] } : Promise.reject(error),
-  );
-  if (view === undefined) throw new Unavailable('the cluster does not tell which members run');
-  return [...new Set([...(view.split ?? []), ...(await mayRunApart(cluster, view.missing))])];
-}
 
 /**
  * With Mnesia, a member that runs apart can win when the partition ends, and then undoes all that it has missed. Returns

@@ -240,3 +240,19 @@ it.each([
     expect(scene.batches).toHaveLength(batches);
   },
 );
+
+it.each([
+  [{ 'max-length': 9000 }, '2500 messages moved'],
+  [{ 'ha-mode': 'all' }, 'may run apart'],
+])('with the policy %j, a member that the plan already lacked gives "%s"', async (definition, words) => {
+  const { run } = await planned((scene) => {
+    scene.version = '3.13.7';
+    Object.assign(scene.cluster, { answering: async () => ({ name: 'rabbit@mq1' }) });
+    scene.answers.nodes = [
+      { name: 'rabbit@mq1', running: true },
+      { name: 'rabbit@mq2', running: false },
+    ];
+    scene.answers['policies/shop'] = [{ name: 'all', pattern: '.', definition }];
+  });
+  expect((await run().catch((error) => error)).message).toContain(words);
+});

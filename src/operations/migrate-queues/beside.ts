@@ -13,6 +13,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { demandOneSide } from '../../runs/steps/one-side.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { grant, returnPermissions, setConnectionLimit } from './access.js';
@@ -21,7 +22,6 @@ import { priorityAbove } from './entrances.js';
 import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
 import { restoreRings, saveRings } from './keep-keys.js';
 import { demandLeaders } from './leaders.js';
-import { demandOneSide } from './members.js';
 import type { MigrationRun } from './migration-run.js';
 import { localUri } from './move.js';
 import { type Migration, temporaryPrefix } from './plan/record.js';
@@ -37,7 +37,7 @@ export async function buildBeside(run: MigrationRun, into: string): Promise<Clos
   await run.once('copy', () => copyDefinitions(run, into));
   await run.once('federate', () => federate(run, into));
   await run.once('let-in', async () => {
-    await demandOneSide(run);
+    await demandOneSide(run.engine);
     await copyAccess(run, into);
   });
   await returnPermissions(run);

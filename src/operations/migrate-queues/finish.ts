@@ -9,6 +9,7 @@ import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { isServing } from '../../queues/shards.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { demandOneSide } from '../../runs/steps/one-side.js';
 import { commandToType } from '../../text/advice.js';
 import {
   lockOut,
@@ -34,7 +35,6 @@ import {
 } from './counts.js';
 import { removeEntrances } from './entrances.js';
 import { readExpiries } from './expiries.js';
-import { demandOneSide } from './members.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
 import { refuseOverflow, restoreOverflow } from './overflow.js';
 import { directionOf, isTemporary, type Migration } from './plan/record.js';
@@ -63,7 +63,7 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   });
   const rest = exists ? [...(await run.queues(from)).values()] : [];
   await run.always('clean-up', async () => {
-    await demandOneSide(run);
+    await demandOneSide(run.engine);
     await removeEntrances(run, to);
     if (exists) await removeBuffers(run, from);
     if (exists) await restoreAccess(run, { staysClosed: true });

@@ -7,6 +7,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
+import { demandOneSide } from '../../runs/steps/one-side.js';
 import { lockOut, restoreAccess, returnPermissions } from './access.js';
 import { saveBindings } from './bindings.js';
 import {
@@ -35,7 +36,7 @@ import {
 } from './holding.js';
 import { saveRings } from './keep-keys.js';
 import { demandLeaders } from './leaders.js';
-import { anyFault, awaitMembers, demandMembers, demandOneSide } from './members.js';
+import { anyFault, awaitMembers, demandMembers } from './members.js';
 import { type MigrationRun, messagesIn, type QueuesByName, sum } from './migration-run.js';
 import { finishDeletions } from './old-replicas.js';
 import type { MigrationRunOptions } from './options.js';
@@ -291,7 +292,7 @@ export async function letIn(run: MigrationRun): Promise<void> {
 }
 
 export async function cleanUp(run: MigrationRun): Promise<void> {
-  await demandOneSide(run);
+  await demandOneSide(run.engine);
   await restoreOverflow(run, run.record.vhost);
   await removeHolding(run);
   await restoreQueueLimit(run);

@@ -71,13 +71,3 @@ export async function findOtherSide(run: MigrationRun): Promise<MemberFault | un
   if (found?.fault !== 'missing') return found;
   return (await mayRunApart(run.engine.cluster, found.nodes)).length === 0 ? undefined : found;
 }
-
-/** Keeps a run open while the end of a partition could undo it. Throws CheckFailed. */
-export async function demandOneSide(run: MigrationRun): Promise<void> {
-  const cause = await findOtherSide(run);
-  if (cause === undefined) return;
-  throw new CheckFailed(`${cause.message}, so the end of a partition could undo this run`, {
-    hint: `When all members are together again: ${run.command(run.record.aborting ? 'abort' : 'resume')}`,
-    cause,
-  });
-}

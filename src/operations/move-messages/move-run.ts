@@ -8,6 +8,7 @@ import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
+import { demandOneSide } from '../../runs/steps/one-side.js';
 import { progressText } from '../../runs/steps/shovels.js';
 import { commandToType } from '../../text/advice.js';
 import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.js';
@@ -49,8 +50,6 @@ export class MoveRun {
   faultAt = Number.NEGATIVE_INFINITY;
   /** ms since 1970, when messages last moved. */
   changedAt = Number.NEGATIVE_INFINITY;
-  /** The members that could be on another side of a partition before this process moved a message. */
-  apartAtStart: readonly string[] | undefined;
   #began = { at: 0, moved: 0 };
   #reportedAt = Number.NEGATIVE_INFINITY;
 
@@ -112,6 +111,13 @@ export class MoveRun {
     };
     const report = (reason: string) => this.report(reason);
     return waitUntil(ask, { clock, signal, helps, report, every, timeout: this.timeout });
+  }
+
+  /** Each side of a partition has its own copy of a mirrored queue, so then even a member that the plan lacked counts. */
+  async demandOneSide(): Promise<void> {
+    const queues = this.engine.plan.absent ? await this.queues(this.options.source, ...this.targets) : [];
+    const ignored = queues.some(({ isMirrored }) => isMirrored) ? [] : undefined;
+    await this.wait(() => demandOneSide(this.engine, ignored).then(() => true));
   }
 
   /** Shows what the run waits for, at most once a second. */

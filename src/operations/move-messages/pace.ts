@@ -4,7 +4,6 @@ import { hasLateRoom } from '../../queues/rules/queue-facts.js';
 import { roomIn } from '../../queues/rules/room.js';
 import { alarmText, allowsLoss } from './checks.js';
 import { type CountedQueue, checkHealth, countsPending, type MoveRun } from './move-run.js';
-import { refusePartition } from './partition-guard.js';
 
 /** Each refused batch uses two deliveries of its messages, so these stay within the default delivery limit of 20. */
 const unseenBatches = 5;
@@ -47,7 +46,7 @@ export class Pace {
     await run.wait(ask).catch((cause: unknown) => {
       throw cause instanceof TimedOut ? new TimedOut(cause.message, { hint, cause }) : cause;
     });
-    await refusePartition(run);
+    await run.demandOneSide();
     return room;
   }
 

@@ -13,6 +13,7 @@ import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.
 import { bytesIn } from '../../queues/rules/room.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { noteAbsent } from '../../runs/steps/one-side.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -56,6 +57,7 @@ export async function planMove(
       members: members.map(({ name }) => name),
       nodes: [],
       ...work,
+      ...(await noteAbsent(api)),
       toDo: work.move?.messages ? ['move', 'clean-up'] : [],
     },
     verdicts: [

@@ -8,7 +8,6 @@ import { commandToType } from '../../text/advice.js';
 import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
 import type { MovePlan } from './options.js';
 import { returnToOrigins } from './origin-batches.js';
-import { refusePartition } from './partition-guard.js';
 import { describePausedMove, readPausedMoves } from './paused-moves.js';
 import { planMove } from './plan.js';
 import { reportArrival } from './report.js';
@@ -53,7 +52,7 @@ async function move(run: MoveRun): Promise<ClosingWords> {
     await (to === undefined ? returnToOrigins(run) : moveWithShovels(run, to));
     await run.save({ isComplete: true });
   }
-  await refusePartition(run);
+  await run.demandOneSide();
   return reportArrival(run);
 }
 

@@ -1,3 +1,4 @@
+import { allowing } from '../../cluster/runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { openOutsiders } from '../../runs/nodes/open-members.js';
 import { lockOfOpenMove, readMemberNames } from './lock.js';
@@ -9,7 +10,10 @@ export const moveMessagesSpec: OperationSpec<MovePlan, MoveFlags> = {
   kind: 'move-messages',
   options: moveRunOptionsOf,
   states: ['move', 'clean-up', 'release'],
-  overrides: { 'message-loss': 'continue even if a limit may drop messages, or AMQP 1.0 properties would be lost' },
+  overrides: {
+    'message-loss': 'continue even if a limit may drop messages, or AMQP 1.0 properties would be lost',
+    ...allowing('lost-changes'),
+  },
   lock: lockOfOpenMove(),
   nodes: async (cluster, options) => ({
     members: await openOutsiders(cluster, await readMemberNames(cluster), options),

@@ -13,6 +13,7 @@ import { hashExchangeType, parseShardName, shardName } from '../../queues/shards
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { noteAbsent } from '../../runs/steps/one-side.js';
 import { commandToType } from '../../text/advice.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { withShardProgress } from './progress.js';
@@ -70,7 +71,7 @@ export const declareShardedQueue: ClusterProcedure<ShardingPlan> = {
       ...sharded.bindings.map(({ shard }) => `  + binding to ${shard}`),
     ];
     return {
-      plan: { ...unchanged, sharded, details, toDo: steps.map(([state]) => state) },
+      plan: { ...unchanged, sharded, details, toDo: steps.map(([state]) => state), ...(await noteAbsent(api)) },
       verdicts: [
         ...toVerdicts('plugins', plugin, 'no node lacks the plugin'),
         ...toVerdicts('members', away, 'every node is in service'),

@@ -10,6 +10,7 @@ import { checkDeletion } from '../../queues/missing-replicas.js';
 import { hashExchangeType } from '../../queues/shards.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
+import { noteAbsent } from '../../runs/steps/one-side.js';
 import { commandToType } from '../../text/advice.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { type Progress, withShardProgress } from './progress.js';
@@ -76,6 +77,7 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
         details,
         sharded: recordLayout(wanted, { ...found, shards }),
         toDo: steps.map(([state]) => state),
+        ...(await noteAbsent(api)),
       },
       verdicts: [
         ...toVerdicts(

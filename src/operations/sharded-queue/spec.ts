@@ -1,3 +1,4 @@
+import { allowing } from '../../cluster/runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
@@ -10,7 +11,7 @@ export const declareShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags>
   kind: 'declare-sharded-queue',
   options: declarationOptionsOf,
   states: ['declare-shards', 'declare-exchange', 'bind-shards', 'delete-shards', 'release'],
-  overrides: {},
+  overrides: allowing('lost-changes'),
   lock: clusterLock,
   nodes: openAllMembers,
   texts: declarationTexts,
@@ -21,7 +22,7 @@ export const deleteShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags> 
   kind: 'delete-sharded-queue',
   options: deletionOptionsOf,
   states: ['delete-exchange', 'await-empty-shards', 'delete-shards', 'release'],
-  overrides: { 'message-loss': 'delete the shards even if they hold messages' },
+  overrides: { 'message-loss': 'delete the shards even if they hold messages', ...allowing('lost-changes') },
   lock: clusterLock,
   nodes: openAllMembers,
   texts: deletionTexts,

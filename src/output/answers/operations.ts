@@ -170,6 +170,7 @@ const plan = single('json', {
     }),
   }),
   ...each(integer, 'already_done replicas_missing'),
+  absent: texts,
   replicas: texts,
   ...each(text, 'put_stamp copy_in'),
   ...each(orElse(texts, []), 'members to_do details'),

@@ -21,6 +21,7 @@ export interface QueueFacts extends LengthLimits {
   readonly sample: Sample | undefined;
   /** At its limit, it refuses a new message instead of dropping an old one. */
   readonly refuses: boolean;
+  readonly isMirrored: boolean;
   readonly deliveryLimit: number | undefined;
   /** In ms; Infinity without a limit. */
   readonly messageTtl: number;
@@ -70,6 +71,7 @@ export async function readQueueFacts(
         counts: answers ? { messages, ready } : undefined,
         ...limits,
         refuses: refusesExcess(limits),
+        isMirrored: 'ha-mode' in policy && hasFeature(rabbitmq, 'mirrored_queues'),
         deliveryLimit: deliveryLimitOf(queue, policy, rabbitmq),
         messageTtl: limitOf('message-ttl', queue.arguments, policy),
         expires: limitOf('expires', queue.arguments, policy),

@@ -63,6 +63,8 @@ export interface Plan {
   readonly options: RunOptions;
   /** In processing order: most leaders last. */
   readonly nodes: readonly NodePlan[];
+  /** The members that were already missing, for a run that works without them. */
+  readonly absent?: readonly string[];
   /** Number of nodes at the target before the run. They do not count as canaries. */
   readonly alreadyDone?: number;
   /** Jobs on the machines are named after their nodes (`jobName`); runs that 0.1.0 began lack it. */

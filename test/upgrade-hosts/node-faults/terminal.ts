@@ -78,4 +78,10 @@ export class Terminal {
 export const adviceIn = (text: string, topic: RegExp): string | undefined =>
   text
     .match(/(?<=^ *|: +)rabbitctl .*/gm)
-    ?.find((line) => topic.test(line) && !/ plan\b|--allow-(?!lost-changes|shortfall)/.test(line));
+    ?.find(
+      (line) =>
+        topic.test(line) &&
+        !/ plan\b|--allow-(?!lost-changes|shortfall)|lost-changes.* (resume|abort)|(resume|abort) .*lost-changes/.test(
+          line,
+        ),
+    );

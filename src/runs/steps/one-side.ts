@@ -1,0 +1,32 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { joinNames } from '../../checks/finding.js';
+import { readMemberView } from '../../cluster/member-states.js';
+import { mayRunApart } from '../../cluster/other-sides.js';
+import { asUnknown, CheckFailed, NotPermitted, Unavailable } from '../../errors.js';
+import type { Engine } from '../engine/engine.js';
+import type { Plan } from '../records/plan.js';
+
+/**
+ * Throws CheckFailed if the end of a partition could undo the run, and bring back its lock. The `ignored` members may be
+ * missing. A user without the tag monitoring sees no members. Throws API errors.
+ */
+export async function demandOneSide({ cluster, plan, signal }: Engine, ignored = plan.absent ?? []): Promise<void> {
+  if (plan.options.overrides.includes('lost-changes')) return;
+  const view = await readMemberView(cluster.api, { signal }).catch((error: unknown) =>
+    error instanceof NotPermitted ? { missing: [], split: [] } : Promise.reject(error),
+  );
+  if (view === undefined) throw new Unavailable('the cluster does not tell which members run');
+  const missing = view.missing.filter((name) => !ignored.includes(name));
+  const apart = [...new Set([...(view.split ?? []), ...(await mayRunApart(cluster, missing))])];
+  if (apart.length === 0) return;
+  throw new CheckFailed(`${joinNames(apart)} may run apart, so the end of a partition could undo this run`, {
+    hint: 'Go on when all members are together again. Mirrored queues lose what they get on the side that loses.',
+    accept: { override: 'lost-changes', lead: 'If you are certain that no member runs apart' },
+  });
+}
+
+/** For the plan of a run that works without all members. */
+export async function noteAbsent(api: ManagementApi): Promise<Pick<Plan, 'absent'>> {
+  const absent = (await readMemberView(api, {}).catch(asUnknown))?.missing ?? [];
+  return absent.length === 0 ? {} : { absent };
+}
