@@ -60,10 +60,10 @@ it('with Khepri the nodes start in parallel, regardless of older data', () => {
   expect(startOrder(nodes)).toMatchObject({ khepri: true, together: true, last: [] });
 });
 
-it('ignores an unreadable record', () => {
+it('ignores an unreadable record, and refuses a later one', () => {
   expect(parseStopRecord(JSON.stringify(record))).toEqual(record);
-  for (const text of [undefined, '', '{"version":1', 'null', '[]', '{"version":2,"order":[]}'])
-    expect(parseStopRecord(text)).toBeUndefined();
+  for (const text of [undefined, '', '{"version":1', 'null', '[]']) expect(parseStopRecord(text)).toBeUndefined();
+  expect(() => parseStopRecord('{"version":2,"order":[]}')).toThrow('a newer rabbitctl');
 });
 
 it('ignores the stop record of another cluster on the same machine', async () => {

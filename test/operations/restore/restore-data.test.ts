@@ -35,7 +35,7 @@ it.each([
 ] as const)('whether a killed restore of %j can be resumed: %s', (restores, expected) => {
   const state = mkdtempSync(join(tmpdir(), 'rabbitctl-killed-'));
   try {
-    const plan = { cluster: 'lab', members: ['a'], nodes: [], options: { kind: 'restore', restores } };
+    const plan = { cluster: 'lab', members: ['a'], nodes: [], options: { kind: 'restore', overrides: [], restores } };
     new Journal(state, 'one', plan as unknown as Plan).close();
     expect(unfinishedRun(state, specs.restore, { cluster: 'lab', members: ['a'] })?.run).toBe(expected);
   } finally {
