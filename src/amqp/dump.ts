@@ -90,7 +90,8 @@ export class Dump {
       try {
         yield* this.#copy(await this.#chunks(session, reader, definition, guard), reader, check, file);
       } finally {
-        // If this fails, the broker returns the messages itself, and the close reports the failure.
+        // If these fail, the broker returns the messages itself, and the close reports the failure.
+        if (this.removed > 0 && this.#type === 'classic') await session.flushAcks(queue).catch(() => undefined);
         await reader.giveBack().catch(() => undefined);
         isClosed = await session.close();
         if (this.#atLimit > 0 && this.#deliveryLimit?.countsNacks)

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Message as AmqplibMessage, ChannelModel, ConfirmChannel } from 'amqplib';
 import { CheckFailed, CliError, DataError, Defect, NotFound, NotPermitted, Unavailable } from '../errors.js';
 import { type Message, maxHeaderBytes } from './message.js';
@@ -152,6 +153,16 @@ export class AmqpSession {
   ack(tag: number, andEarlier = false): void {
     if (this.failure) throw this.failure;
     this.#channel.ack(withTag(tag), andEarlier);
+  }
+
+  /**
+   * Call it before `close`. An ack reaches a classic queue on another node through a relaying process, so the close can
+   * overtake it and return the message. Nothing confirms an ack: a request brings it to that node, and a pause to the queue.
+   */
+  async flushAcks(queue: string): Promise<void> {
+    await this.count(queue);
+    await sleep(100);
+    await this.count(queue);
   }
 
   /** Returns messages with basic.nack, which a quorum queue of 4.3 does not count against its delivery limit. */

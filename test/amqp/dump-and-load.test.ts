@@ -38,6 +38,7 @@ function fakeSession(overrides: Partial<AmqpSession> = {}): void {
     },
     hold: () => {},
     ack: (last) => steps.push(`ack ${last}`),
+    flushAcks: async () => {},
     requeue: (last) => steps.push(`requeue ${last}`),
     close: async () => true,
     ...overrides,

@@ -60,6 +60,7 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
         }
       }
     }
+    if (source.type === 'classic') await reader.flushAcks(name);
     if (!(await held.secureOrder(facts.version))) run.engine.emit({ event: 'warning', message: disorderText(name) });
   } catch (cause) {
     if (!(cause instanceof LowMemory)) throw cause;
