@@ -1,11 +1,11 @@
-// The cases that CI runs. They share a lab; the partition comes last, because a case after it needs fresh hosts.
+// The cases that CI runs. They share a lab.
 import { describeFaults } from './describe-faults.js';
 import { rowNamed } from './rows.js';
 
 const names = [
   'change-quorum replace/deletion kill third 4.2',
   'change-quorum replace/deletion cut asked 4.2',
-  'dump move/midway partition leader 4.2',
+  'change-quorum replace kill third 4.2',
 ];
 
 describeFaults('4.2', names.map(rowNamed));
