@@ -163,3 +163,8 @@ export function asUnknown(error: unknown): undefined {
   if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
   return undefined;
 }
+
+/** HTTP has a part of the answer, which the command gives with --api-only. */
+export class PartlyOverHttp extends NotOverHttp {
+  override readonly name = 'NotOverHttp';
+}

@@ -113,6 +113,10 @@ function endOfString(text: string, start: number): number {
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> {
+  if (/^\s*\[\s*([{\]]|$)/.test(text))
+    throw new DataError('it begins a JSON array, but each line must be one message', {
+      hint: "Convert the array with: jq -c '.[]'",
+    });
   if (text.length > maxDepth) checkStructure(text);
   let line: unknown;
   try {

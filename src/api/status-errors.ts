@@ -1,5 +1,5 @@
 import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.js';
-import { commandOnMachine, usesContainers } from '../text/advice.js';
+import { commandOnMachine, connectHelp, usesContainers } from '../text/advice.js';
 import { hideSecrets } from '../text/hide-secrets.js';
 import {
   AccessRefused,
@@ -183,13 +183,13 @@ function explainUnauthorized(
   if (!credentialsGiven) {
     return new LoginRefused(`${where} does not accept guest with the default password`, {
       credentialsGiven,
-      hint: 'guest may log in only from the node’s own machine; specify a user: --username and --password-file, or username and password_file in the config file',
+      hint: `Name a user with --username, and give its password at the prompt or with --password-file.\nBy default, guest may log in only from the node’s own machine. For other ways: ${connectHelp}`,
     });
   }
   if (/localhost/i.test(reason ?? '')) {
     return new LoopbackOnly(`${user} may log in to ${where} only from the node’s own machine`, {
       credentialsGiven,
-      hint: `use another user${usesContainers() ? '' : ', or connect through SSH with --tunnel'}`,
+      hint: `name another user with --username${usesContainers() ? '' : ', or connect through SSH with --tunnel'}`,
     });
   }
   if (username === undefined) {
@@ -200,7 +200,7 @@ function explainUnauthorized(
   }
   return new LoginRefused(`${where} refused the login of ${user}`, {
     credentialsGiven,
-    hint: 'the user name or the password is wrong',
+    hint: `the user name (--username) or the password is wrong; for their sources: ${connectHelp}`,
   });
 }
 

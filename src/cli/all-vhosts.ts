@@ -89,10 +89,15 @@ async function byTool(instance: CommandInstance, invocation: Invocation, node: N
       : withNamedPids(found, () => toolOutput(instance, 'table', call));
   };
   if (hasGlobal(invocation)) return joined([['', await list('--global')]]);
-  const { rows } = await askTool(instance, 'erlang', { node, command: 'list_vhosts', forward: ['name'] });
-  const vhosts = rows.map(([name = '']) => tableCell(name));
+  const vhosts = await vhostsByTool(instance, node);
   // Each call starts an Erlang VM on the broker's machine.
   return joined(await askEachVhost(vhosts, { parallel: 2, note }, (vhost) => list(`--vhost=${vhost}`)));
+}
+
+/** Throws CheckFailed if the node tool fails, and the errors of `throwIfNodeDown`. */
+export async function vhostsByTool(instance: CommandInstance, node: Node): Promise<readonly string[]> {
+  const { rows } = await askTool(instance, 'erlang', { node, command: 'list_vhosts', forward: ['name'] });
+  return rows.map(([name = '']) => tableCell(name));
 }
 
 /** Gives pids the form of --output, which names their node. */

@@ -21,6 +21,8 @@ export interface SharedState {
   secret?: string;
   /** Shared so that the user is prompted only once for all nodes. */
   secretRead?: Promise<string>;
+  /** The node whose tool last ran to its end, and the start of its stdout. */
+  toolAnswer?: { readonly node: Node; readonly start: string };
 }
 
 /** `node` is the command's target; `selection` is the node whose tool answers. */
@@ -45,14 +47,15 @@ export function createContext(
         forward: [...(plan.toolOptions ?? []), ...input.forward],
         ...options,
       });
-      let complaint = '';
+      const printed = { stdout: '', stderr: '' };
       const code = await watchingRefusal(retryingTool(tool, target, invocation), invocation).start((stream, chunk) => {
-        if (stream === 'stderr' && complaint.length < 1000) complaint += Buffer.from(chunk).toString();
+        if (printed[stream].length < 1000) printed[stream] += Buffer.from(chunk).toString();
         return sink(stream, chunk);
       });
+      shared.toolAnswer = { node: target, start: printed.stdout };
       const versionHint =
         code === 64
-          ? ((await explainOldTool(complaint, target)) ?? (await explainMissingCommand(name, target)))
+          ? ((await explainOldTool(printed.stderr, target)) ?? (await explainMissingCommand(name, target)))
           : undefined;
       if (versionHint !== undefined) terminal.note(versionHint);
       return code;

@@ -125,6 +125,8 @@ async function helpText(
   const wantsAll = argv.includes('--all') || argv.includes('--list-commands');
   if (name === undefined || name === 'help') return wantsAll ? pages.overview(table) : pages.firstScreen(table);
   if (name === 'options') return pages.globalOptionsHelp();
+  if ((await import('./help/topics.js')).connectWords.includes(name))
+    return pages.connectHelp((await import('../config/config-file.js')).defaultConfigFile(proc.env));
   const second = splitCommandLine(argv, table).name;
   const typed = second === undefined ? name : `${name} ${second}`;
   if (/^exit[-_ ]codes$/.test(typed)) return pages.exitCodesHelp();

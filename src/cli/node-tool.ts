@@ -1,7 +1,15 @@
 import type { Node } from '../cluster/cluster.js';
 import { isServerError } from '../cluster/fallback.js';
 import type { Settings } from '../config/settings.js';
-import { CliError, DataError, NotOverHttp, NotPermitted, OutputWithheld, Unavailable } from '../errors.js';
+import {
+  CliError,
+  DataError,
+  NotOverHttp,
+  NotPermitted,
+  OutputWithheld,
+  PartlyOverHttp,
+  Unavailable,
+} from '../errors.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { ExecOptions } from '../ssh/host.js';
 import { describeVersionRange, hasCommand } from '../versions/command-versions.js';
@@ -17,12 +25,14 @@ export function fallbackReason(error: unknown, command: CommandClass, apiOnly: b
   if (command.tool === undefined || apiOnly || !(error instanceof CliError)) return undefined;
   if (error instanceof NotOverHttp) return error.message;
   // Identify API errors by property, so that this file loads neither transport.
-  if ('credentialsGiven' in error && error.credentialsGiven === false) return error.message;
+  if (isGuestRefused(error)) return error.message;
   if (error instanceof Unavailable && !error.reached && 'why' in error && error.why !== 'tls') return error.message;
   // A write may have taken effect despite the error; only reads are safe to repeat.
   if (command.repeatable === true && isServerError(error)) return error.message;
   return undefined;
 }
+
+const isGuestRefused = (error: CliError): boolean => 'credentialsGiven' in error && error.credentialsGiven === false;
 
 /** With --api-only, NotOverHttp is final. Adds a hint to drop the option. */
 export function addApiOnlyHint(error: unknown): unknown {
@@ -145,14 +155,20 @@ export function combineFailures(httpError: unknown, failures: readonly NodeToolF
     ? 'this command needs the node tool, which could not be run on any node'
     : `this command needs the node tool, which could not be run on ${node}`;
   const bothFailedMessage = `${several ? 'no node answers' : `${node} does not answer`} over HTTP or through the node tool`;
+  const [message, aboutHttp] = isGuestRefused(httpError)
+    ? [httpError.message, `${httpError.hint}\nThe node tool needs no such user, but it failed too.`]
+    : httpError instanceof NotOverHttp
+      ? [toolOnlyMessage, `Reason: ${httpError.message}`]
+      : [bothFailedMessage, `HTTP: ${httpError.message}`];
   const hint = [
-    `HTTP: ${httpError.message}`,
+    aboutHttp,
+    ...(httpError instanceof PartlyOverHttp ? ['Add --api-only for the part that HTTP has.'] : []),
     ...failures.flatMap(([name, error]) => [
       `Node tool${several ? ` on ${name}` : ''}: ${error instanceof Error ? error.message : error}`,
       ...(error instanceof CliError && error.hint !== undefined ? [error.hint] : []),
     ]),
   ];
-  return new Unavailable(httpError instanceof NotOverHttp ? toolOnlyMessage : bothFailedMessage, {
+  return new Unavailable(message, {
     hint: hint.join('\n'),
     exitCode: failure.exitCode,
     cause: failure,

@@ -27,6 +27,8 @@ export class Run {
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
   #rowsPrinted = false;
+  /** Also true for rows that are not streamed. */
+  #hasRows = false;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -36,13 +38,19 @@ export class Run {
 
   /** Runs the command, prints its Result and closes the connections. Resolves to the exit code. */
   async execute(): Promise<number> {
-    const { command, input, cluster } = this.#invocation;
+    const { command, input, cluster, terminal } = this.#invocation;
     try {
       const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
       if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
       if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
       const run = () => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
-      return await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
+      const code = await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
+      if (input.flags['dry-run']) terminal.note('--dry-run: nothing was changed.');
+      if (code === 0 && !this.#hasRows && !terminal.hidesNotes && listsOneVhost(this.#invocation)) {
+        const { warnIfVhostMissing } = await import('./missing-vhost.js');
+        await warnIfVhostMissing(this.#instance(undefined), this.#invocation, this.#shared.toolAnswer);
+      }
+      return code;
     } catch (error) {
       throw await withOldVersionHint(error, cluster);
     } finally {
@@ -80,7 +88,7 @@ export class Run {
     }
   }
 
-  /** --dry-run: prints only the banner. If the command defines none, the node tool prints its own. */
+  /** --dry-run: prints only the banner and a note. If the command defines no banner, the node tool prints its own. */
   async #dryRun(): Promise<number> {
     const { command, input, cluster, plan, terminal } = this.#invocation;
     if (onManyNodes(command, input.flags) || command.tool === undefined || input.flags.output !== undefined) {
@@ -89,9 +97,10 @@ export class Run {
       return 0;
     }
     const instance = this.#instance(command.target === 'node' ? await cluster.target() : undefined);
-    if (instance.banner === undefined) return plan.print(instance.nodeTool(), {});
-    await this.#banner(instance);
-    return 0;
+    if (instance.banner !== undefined) await this.#banner(instance);
+    const code = instance.banner === undefined ? await plan.print(instance.nodeTool(), {}) : 0;
+    if (code === 0) terminal.note('--dry-run: nothing was run.');
+    return code;
   }
 
   /** Runs on several nodes in parallel, with one result each. */
@@ -146,23 +155,22 @@ export class Run {
   }
 
   async #write(result: Result, instance: CommandInstance): Promise<number> {
-    const { command, plan, cluster, input, terminal } = this.#invocation;
+    const { command, plan, cluster, input } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
     // JSON would say "ok", as if the change were made.
     const hasOutput = input.flags.output !== undefined;
     const omitsOk = input.flags['dry-run'] && (hasOutput || !command.dryRunAnswersOk);
-    if (result.kind === 'nothing' && plan.outputFormat === 'json' && omitsOk) {
-      if (hasOutput) terminal.note('--dry-run: nothing was changed.');
-      return 0;
-    }
+    if (result.kind === 'nothing' && plan.outputFormat === 'json' && omitsOk) return 0;
     // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.
     if (result.kind === 'nothing') {
       const node = plan.namesNode ? await cluster.answering().catch(() => undefined) : undefined;
       return plan.print(result, node === undefined ? {} : { node: node.name });
     }
     const printsTerms = result.kind === 'rows' || result.kind === 'value';
+    this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
     const tracked = notifyOnRows(result, () => {
       this.#rowsPrinted = true;
+      this.#hasRows = true;
     });
     if (plan.isCsv) return plan.print((await import('./csv-controls.js')).escapeCsvControls(tracked, instance), {});
     if (!plan.needsOtp || !printsTerms) return plan.print(tracked, {});
@@ -243,6 +251,11 @@ function allVhostsBanner({ command, input }: Invocation): string | undefined {
 
 /** Only the option of lists has a banner. A command that changes something handles --all-vhosts itself. */
 const listsAllVhosts = (invocation: Invocation): boolean => allVhostsBanner(invocation) !== undefined;
+
+function listsOneVhost({ command, input }: Invocation): boolean {
+  const flag: AllVhostsFlag | undefined = command.flags['all-vhosts'];
+  return flag?.banner !== undefined && input.flags['all-vhosts'] !== true && input.flags.global !== true;
+}
 
 /** Wraps streamed rows to call `onRows` before the first one is printed. */
 function notifyOnRows(result: Result, onRows: () => void): Result {

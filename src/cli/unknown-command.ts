@@ -1,12 +1,12 @@
 import { UsageError } from '../errors.js';
-import { commandToType } from '../text/advice.js';
+import { commandToType, connectHelp } from '../text/advice.js';
 import { editDistance, nearest } from '../text/nearest.js';
 import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.js';
 import { translateSynonym } from './command-synonyms.js';
 import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js';
 import { globalFlags } from './flags/global.js';
 import type { Flag } from './flags/input.js';
-import { helpTopics } from './help/topics.js';
+import { connectWords, helpTopics } from './help/topics.js';
 import type { CliProcess } from './process.js';
 import { programName, type Tool } from './program.js';
 
@@ -20,6 +20,10 @@ export function unknownCommand(
   table: CommandTable,
   nodeNamed = false,
 ): UsageError {
+  if (asksToConnect(name, table)) {
+    const hint = `The login comes from options, variables or a config file. See: ${connectHelp}`;
+    return notFound(name, undefined, hint + pluginHint(name, argv, table, nodeNamed));
+  }
   const second = splitCommandLine(argv, table).name;
   const phrase = translateSynonym(second === undefined ? [name] : [name, second], table.names);
   const isPhrase = phrase !== undefined && translateSynonym([name], table.names) !== phrase;
@@ -47,6 +51,9 @@ export function unknownCommand(
     keyValueHint(argv, suggestion) + pluginHint(name, argv, table, nodeNamed),
   );
 }
+
+const asksToConnect = (name: string, { tool }: CommandTable): boolean =>
+  tool === undefined && connectWords.includes(name);
 
 /** Like `unknownCommand`, but also suggests the sections and pages of the help. */
 export function unknownHelpTopic(name: string, argv: readonly string[], table: CommandTable): UsageError {
@@ -119,7 +126,7 @@ function pluginHint(name: string, argv: readonly string[], table: CommandTable, 
  * (`greet`, `reset`) does not rule that out.
  */
 export function mayBePluginCommand(name: string, argv: readonly string[], table: CommandTable): boolean {
-  if (!isUnclaimedName(name, table) || toolNamed(name, table) !== undefined) return false;
+  if (!isUnclaimedName(name, table) || toolNamed(name, table) !== undefined || asksToConnect(name, table)) return false;
   const second = splitCommandLine(argv, table).name;
   const words = second === undefined ? [name] : [name, second];
   return translateSynonym(words, table.names) === undefined && !table.names.some((known) => isTypoOf(known, name));

@@ -25,6 +25,12 @@ export async function warnIfFiltered<T>(
   return items;
 }
 
+/** Lists the virtual hosts that HTTP shows. `onlyFor` names the user if others may be hidden from it. */
+export async function visibleVhosts(api: ManagementApi): Promise<{ names: readonly string[]; onlyFor?: string }> {
+  const [vhosts, user] = await Promise.all([listVhosts(api, ['name']), getCurrentUser(api)]);
+  return { names: vhosts.map(({ name = '' }) => name), ...(!canSeeAllObjects(user) && { onlyFor: user.name }) };
+}
+
 /**
  * Call this before trusting a 404. RabbitMQ also sends it for a wrong path prefix (throws ApiUnavailable), and 4.3 for
  * everything in a virtual host that is closed to the user (throws NotPermitted).

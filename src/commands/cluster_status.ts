@@ -1,5 +1,5 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { NotOverHttp } from '../errors.js';
+import { PartlyOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { gatherClusterStatus } from '../status/cluster-status.js';
 import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../status/cluster-status-format.js';
@@ -26,11 +26,11 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
 
   async run(): Promise<Result> {
     const { node, cluster, settings, outputFormat, note } = this.context;
-    if (outputFormat === 'erlang' && !settings.apiOnly.value) throw new NotOverHttp('HTTP has no listener records');
+    if (outputFormat === 'erlang' && !settings.apiOnly.value) throw new PartlyOverHttp('HTTP has no listener records');
     const status = await gatherClusterStatus(node, cluster);
     if (outputFormat === 'erlang') return value(clusterStatusTerm(status));
     const [gap] = status.gaps;
-    if (gap !== undefined && !settings.apiOnly.value) throw new NotOverHttp(gap);
+    if (gap !== undefined && !settings.apiOnly.value) throw new PartlyOverHttp(gap);
     for (const line of status.gaps) note(`The status is incomplete: ${line}.`);
     return value(outputFormat === 'json' ? clusterStatusJson(status) : clusterStatusText(status));
   }

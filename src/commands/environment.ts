@@ -1,6 +1,6 @@
 import { getEffectiveConfiguration } from '../api/nodes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { NotFound, NotOverHttp } from '../errors.js';
+import { NotFound, NotOverHttp, PartlyOverHttp } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
 import { charlistsAsText } from '../format/json-value.js';
 import { type Result, value } from '../format/result.js';
@@ -24,7 +24,7 @@ export default class Environment extends BaseCommand<typeof Environment> {
     const { node, outputFormat, settings } = this.context;
     // The order in which Erlang prints map keys differs between virtual machines.
     if (outputFormat !== 'json' && !settings.apiOnly.value)
-      throw new NotOverHttp('HTTP returns map keys in a different order');
+      throw new PartlyOverHttp('HTTP returns map keys in a different order');
     const text = await getEffectiveConfiguration(node.api).catch((cause: unknown) => {
       throw cause instanceof NotFound
         ? new NotOverHttp('this version does not report its configuration over HTTP', { cause })

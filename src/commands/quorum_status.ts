@@ -2,7 +2,7 @@ import { quorumStatus } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { explainQuorumRefusal } from '../cli/support/explain-errors.js';
-import { NotOverHttp } from '../errors.js';
+import { NotOverHttp, PartlyOverHttp } from '../errors.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -31,13 +31,13 @@ export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
     if (!hasFeature(rabbitmq, 'quorum_status_over_http'))
       throw new NotOverHttp('HTTP does not report quorum status before 3.13.7');
     if (outputFormat !== 'json' && formatter !== 'pretty_table' && !settings.apiOnly.value)
-      throw new NotOverHttp('HTTP lacks the Erlang terms that the node tool prints');
+      throw new PartlyOverHttp('HTTP lacks the Erlang terms that the node tool prints');
     const members = await explainQuorumRefusal(quorumStatus(cluster.api, { vhost, queue }), { queue, vhost, version });
     // An unreachable member has different keys.
     const columns = [...new Set(members.flatMap((member) => Object.keys(member)))];
     const isComplete = members.every((member) => columns.every((column) => isScalar(member[column])));
     if (!isComplete && !settings.apiOnly.value)
-      throw new NotOverHttp('HTTP reports this status differently from the node tool');
+      throw new PartlyOverHttp('HTTP reports this status differently from the node tool');
     return {
       kind: 'rows',
       columns,

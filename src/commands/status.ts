@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf } from '../cli/flags/input.js';
-import { NotOverHttp } from '../errors.js';
+import { PartlyOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import {
   bytesPerUnit,
@@ -29,7 +29,7 @@ export default class Status extends BaseCommand<typeof Status> {
   async run(): Promise<Result> {
     const { node, settings, flags, outputFormat, note } = this.context;
     if (!settings.apiOnly.value) {
-      throw new NotOverHttp(
+      throw new PartlyOverHttp(
         'HTTP does not report the operating system, the data directories and the memory settings of a node',
       );
     }

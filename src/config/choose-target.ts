@@ -1,4 +1,5 @@
 import { ConfigError, DataError } from '../errors.js';
+import { connectHelp } from '../text/advice.js';
 import { nearest, sortBySimilarity } from '../text/nearest.js';
 import {
   completeNodeName,
@@ -8,7 +9,7 @@ import {
   matchingNode,
   refuseAddressAsNode,
 } from './addresses.js';
-import type { ClusterEntry, Config } from './config-file.js';
+import { type ClusterEntry, type Config, defaultConfigFile } from './config-file.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { Layer, Setting } from './layer.js';
 
@@ -48,7 +49,7 @@ export function chooseTarget(
     if (requestedNode === undefined) return named;
     return { ...named, node: { ...requestedNode, value: resolveMember(named.entry, requestedNode.value, complete) } };
   }
-  const fallback = defaultCluster(config);
+  const fallback = defaultCluster(config, env);
   if (requestedNode === undefined)
     return (!hasUrl && (findEntryForNodes(flags.nodes, config, fallback?.entry) ?? fallback)) || {};
   const match = hasUrl ? undefined : findEntryForNode(requestedNode.value, config, fallback?.entry);
@@ -59,13 +60,13 @@ export function chooseTarget(
 }
 
 function namedCluster(flags: SettingsFlags, env: Environment, config: Config) {
-  if (flags.cluster !== undefined) return requireEntry(flags.cluster, 'flag --cluster', config);
+  if (flags.cluster !== undefined) return requireEntry(flags.cluster, 'flag --cluster', config, env);
   const name = readVariable(env, 'RABBITCTL_CLUSTER');
-  return name ? requireEntry(name, 'environment RABBITCTL_CLUSTER', config) : undefined;
+  return name ? requireEntry(name, 'environment RABBITCTL_CLUSTER', config, env) : undefined;
 }
 
-function defaultCluster(config: Config) {
-  return config.default && requireEntry(config.default.value, config.default.origin, config);
+function defaultCluster(config: Config, env: Environment) {
+  return config.default && requireEntry(config.default.value, config.default.origin, config, env);
 }
 
 /**
@@ -119,16 +120,22 @@ function resolveMember(entry: ClusterEntry, name: string, complete: (name: strin
   return complete(name);
 }
 
-function requireEntry(name: string, origin: string, config: Config): { entry: ClusterEntry; entryOrigin: string } {
+function requireEntry(
+  name: string,
+  origin: string,
+  config: Config,
+  env: Environment,
+): { entry: ClusterEntry; entryOrigin: string } {
   const entry = config.clusters.get(name);
   if (entry) return { entry, entryOrigin: origin };
   const names = sortBySimilarity(name, config.clusters.keys());
   const suggestion = nearest(name, names);
-  const where = config.file ?? 'the config file (no file found)';
+  const where = config.file ?? `${defaultConfigFile(env)} (no file found)`;
+  const known =
+    names.length === 0
+      ? 'No cluster is configured.'
+      : `${suggestion ? `Did you mean ${suggestion}? ` : ''}Known: ${names.join(', ')}.`;
   throw new ConfigError(`there is no cluster '${name}' in ${where}`, {
-    hint:
-      names.length === 0
-        ? 'No cluster is configured.'
-        : `${suggestion ? `Did you mean ${suggestion}? ` : ''}Known: ${names.join(', ')}.`,
+    hint: `${known}\nTo add one, see: ${connectHelp}`,
   });
 }

@@ -69,6 +69,7 @@ export function graphemeCount(text: string): number {
 /** Truncates the text to `width` columns, with an ellipsis. */
 export function shorten(text: string, width: number): string {
   if (displayWidth(text) <= width) return text;
+  if (isNarrow(text)) return `${text.slice(0, Math.max(0, width - 1))}…`;
   let kept = '';
   let room = width - 1;
   for (const { segment } of graphemesOf(text)) {

@@ -3,6 +3,7 @@ import { Float, type Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
 import { displayWidth, shorten } from './prose.js';
 import type { Row } from './result.js';
+import { widthApart } from './shorten-apart.js';
 import * as table from './table.js';
 import { isNumber, keysAndValues, tableCell } from './table-cell.js';
 import { visible, visibleJson, visibleLines, visibleText } from './visible.js';
@@ -64,7 +65,7 @@ const rowsPerPart = 500;
 function drawTable(names: readonly string[], rows: readonly Row[], options: FormatOptions): Iterable<string> {
   const hasHeader = options.tableHeaders && !options.silent;
   const columns = names.map((name, index) => column(name, index, rows, hasHeader));
-  shrinkToFit(columns, options.width);
+  shrinkToFit(columns, options.width, hasHeader);
   return {
     *[Symbol.iterator]() {
       const paintTitle = (title: string) => options.paint(title, 'title');
@@ -86,28 +87,36 @@ function column(name: string, index: number, rows: readonly Row[], hasHeader: bo
   const show = numeric ? numberStyle(name) : tableCell;
   const cells = values.map((value) => visible(show(value)));
   const title = visible(name);
-  const width = cells.reduce(
-    (widest, text) => Math.max(widest, displayWidth(text)),
-    hasHeader ? displayWidth(title) : 0,
-  );
+  const width = Math.max(widestOf(cells), hasHeader ? displayWidth(title) : 0);
   return { title, cells, numeric, width, margins: [] };
 }
 
-const minColumnWidth = 8;
+const widestOf = (texts: readonly string[]): number =>
+  texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), 0);
 
-/** Shrinks the widest text column until the table fits. Numbers are never truncated, so a numeric table may overflow. */
-function shrinkToFit(columns: readonly TerminalColumn[], width: number): void {
+const [minTextWidth, minTitleWidth] = [8, 12];
+
+/**
+ * Shrinks the titles of numbers, and then the widest text, until the table fits. Numbers stay whole, and different
+ * texts stay different. If the table cannot fit that way, nothing is cut.
+ */
+function shrinkToFit(columns: readonly TerminalColumn[], width: number, hasHeader: boolean): void {
   let excess = columns.reduce((sum, column) => sum + column.width + gap.length, -gap.length) - width;
-  const texts = columns.filter(({ numeric }) => !numeric);
-  while (excess > 0) {
-    const widest = texts.reduce<TerminalColumn | undefined>(
-      (one, other) => (one && one.width >= other.width ? one : other),
-      undefined,
-    );
-    if (widest === undefined || widest.width <= minColumnWidth) return;
-    widest.width--;
-    excess--;
+  if (excess <= 0) return;
+  const titles = hasHeader ? columns.map(({ title }) => title) : [];
+  const limits = columns.map((column) => ({ column, least: leastWidth(column, titles) }));
+  if (limits.reduce((spare, { column, least }) => spare + column.width - least, 0) < excess) return;
+  for (; excess > 0; excess--) {
+    const next = limits
+      .flatMap(({ column, least }) => (column.width > least ? [column] : []))
+      .reduce((one, other) => ((one.numeric === other.numeric ? one.width >= other.width : one.numeric) ? one : other));
+    next.width--;
   }
+}
+
+function leastWidth({ title, cells, numeric, width }: TerminalColumn, titles: readonly string[]): number {
+  const forCells = numeric ? Math.max(minTitleWidth, widestOf(cells)) : Math.max(minTextWidth, widthApart(cells));
+  return Math.min(width, Math.max(forCells, ...titles.map((other) => widthApart([title, other]))));
 }
 
 function drawLine(

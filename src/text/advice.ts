@@ -46,6 +46,8 @@ export function commandToType(command: string, words: readonly string[] = [], op
   const { node, vhost, ...others } = options;
   const nodeArgs =
     typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
+  // Without -p, this plan covers all virtual hosts.
+  const isDefault = vhost === '/' && command !== 'migrate-queues plan';
   return commandHere([
     ...[
       'rabbitctl',
@@ -54,7 +56,7 @@ export function commandToType(command: string, words: readonly string[] = [], op
       ...nodeArgs,
       ...command.split(' '),
     ],
-    ...(typeof vhost === 'string' && vhost !== '/' ? vhostArgs(vhost) : []),
+    ...(typeof vhost === 'string' && !isDefault ? vhostArgs(vhost) : []),
     ...optionArgs(others),
     // A queue may be called --all.
     ...(words.some((word) => word.startsWith('-')) ? ['--'] : []),
@@ -186,3 +188,6 @@ export function commandStartIn(line: string): number {
   const starts = [...written].map((start) => line.indexOf(start)).filter((at) => at >= 0);
   return starts.length === 0 ? -1 : Math.min(...starts);
 }
+
+/** Has no connection options, because those may be what is wrong. */
+export const connectHelp = 'rabbitctl help connect';

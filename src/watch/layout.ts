@@ -1,5 +1,6 @@
 import { painter } from '../format/colours.js';
 import { displayWidth, isNarrow, shorten } from '../format/prose.js';
+import { shortenApart } from '../format/shorten-apart.js';
 import { visible } from '../format/visible.js';
 import type { Size } from './screen-lines.js';
 
@@ -78,11 +79,15 @@ export const titleLine = <Row>(columns: readonly ScreenColumn<Row>[], focused: b
     cell(title, width, focused && at === 0 ? 'chosen' : 'title', align ?? 'left'),
   ]);
 
-export const rowLine = <Row>(columns: readonly ScreenColumn<Row>[], row: Row): Line =>
-  columns.flatMap(({ width, align, show, tone }, at): readonly Segment[] => [
-    ...separator(at),
-    cell(show(row), width, tone?.(row) ?? 'plain', align ?? 'left'),
-  ]);
+/** Returns one line for each row. Different names stay different in a column that is too narrow for them. */
+export function rowLines<Row>(columns: readonly ScreenColumn<Row>[], rows: readonly Row[]): readonly Line[] {
+  const cells = columns.map(({ width, align, show, tone }) => {
+    const textOf = (row: Row) => visible(show(row));
+    const shortened = shortenApart(align === 'right' ? [] : rows.map(textOf), width);
+    return (row: Row) => cell(shortened(textOf(row)), width, tone?.(row), align);
+  });
+  return rows.map((row) => cells.flatMap((cellOf, at) => [...separator(at), cellOf(row)]));
+}
 
 const separator = (at: number): readonly Segment[] => (at === 0 ? [] : [{ text: columnGap, tone: 'plain' }]);
 

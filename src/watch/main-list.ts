@@ -1,7 +1,7 @@
 import { queueName } from '../checks/finding.js';
 import { type ClientList, clientColumns, clientMatches } from './clients.js';
 import { formatAge, formatAmount, formatRate } from './format-numbers.js';
-import { fitColumns, type Line, rowLine, type ScreenColumn, sparkline, titleLine } from './layout.js';
+import { fitColumns, type Line, rowLines, type ScreenColumn, sparkline, titleLine } from './layout.js';
 import { hasGap, type QueueRecord, type QueueSort, type WatchRecord } from './record.js';
 import { pageSize } from './requests.js';
 import { containsText, type History, type ScreenState, type Subject } from './screen-state.js';
@@ -104,7 +104,7 @@ function clientList(state: ScreenState, list: ClientList, width: number): ListLi
 
 function table<Row>(all: readonly ScreenColumn<Row>[], rows: readonly Row[], width: number, nameWidth: number) {
   const columns = fitColumns(all, width, { least: Math.max(8, Math.min(nameWidth, width - 11)), most: 80 });
-  return { title: (focused: boolean) => titleLine(columns, focused), rows: rows.map((row) => rowLine(columns, row)) };
+  return { title: (focused: boolean) => titleLine(columns, focused), rows: rowLines(columns, rows) };
 }
 
 function queuesTitle(state: ScreenState): string {

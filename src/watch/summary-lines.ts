@@ -9,7 +9,7 @@ import {
   fitColumns,
   justifyLine,
   type Line,
-  rowLine,
+  rowLines,
   type ScreenColumn,
   segment,
   sparkline,
@@ -138,7 +138,10 @@ export function nodeLines(
   const all = fitColumns(columnsOf(record, history, columns), columns, { least, most: 40 });
   return {
     title: (focused) => titleLine(all, focused),
-    rows: record.nodes.toSorted((a, b) => rank(a, record) - rank(b, record)).map((node) => rowLine(all, node)),
+    rows: rowLines(
+      all,
+      record.nodes.toSorted((a, b) => rank(a, record) - rank(b, record)),
+    ),
   };
 }
 

@@ -157,7 +157,7 @@ it.each([
   ['{"a":', 'nested more than 1000 levels'],
   ['[],', 'more than 4 MiB outside its strings'],
 ])('refuses a long line of %s before it is parsed', (part, reason) => {
-  expect(() => parseLine(`[${part.repeat(5e6)}`)).toThrow(reason);
+  expect(() => parseLine(`{"a":[${part.repeat(5e6)}`)).toThrow(reason);
 });
 
 it('counts no bracket inside a string, and each one after it', () => {
@@ -181,7 +181,11 @@ it('keeps headers right at the limits of size and depth', () => {
 it.each([
   ['{"version":1,"payload":"HUSH', 'cut off'],
   ['{', 'jq -c'],
-  ['[]', 'not a JSON object'],
+  ['5', 'not a JSON object'],
+  ['[]', 'a JSON array'],
+  ['[', 'a JSON array'],
+  ['[{"version":1,"payload":"HUSH"}]', 'a JSON array'],
+  ['[HUSH] a line of a log', 'not JSON'],
   ['{"payload":""}', 'lacks "version"'],
   ['{"version":2,"body":""}', 'format version 2'],
   ['{"version":1,"payload":"","routingkey":""}', 'unknown key "routingkey"'],

@@ -77,7 +77,10 @@ describe('a server that fails', () => {
       const exported = await ask(['export_definitions', '-']);
       expect({ ...exported, stdout: JSON.parse(exported.stdout) }).toEqual({ code: 0, stdout: definitions, stderr });
       expect(await ask(['diff-definitions', file])).toEqual({ code: 0, stdout: '', stderr });
-      expect(await ask(['import_definitions', file, '--dry-run', '--json'])).toMatchObject({ code: 0, stderr });
+      expect(await ask(['import_definitions', file, '--dry-run', '--json'])).toMatchObject({
+        code: 0,
+        stderr: `${stderr}--dry-run: nothing was changed.\n`,
+      });
       const words = ['--node', 'rabbit@mq1', '--quiet', 'export_definitions', '--format', 'json', '-'];
       expect(tool.calls()).toEqual(Array(3).fill({ tool: 'rabbitmqctl', words, stdin: '' }));
     });

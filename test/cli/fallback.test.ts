@@ -153,6 +153,14 @@ describe('no usable HTTP at all', () => {
     expect(tool.calls()).toEqual([]);
   });
 
+  it.each([
+    ['list_users', /Error: .* does not accept guest.*\n {2}Name a user with --username(.|\n)*Node tool: /],
+    ['status', /\n {2}Reason: HTTP does not report .*\n {2}Add --api-only /],
+  ])('%s without a node tool first says what works over HTTP', async (command, advice) => {
+    tool = nodeTool(node.url, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });
+    expect(await ask([command])).toMatchObject({ code: 69, stderr: expect.stringMatching(advice) });
+  });
+
   it('reports both failures in one error, with the exit code of the second', async () => {
     await node.stop();
     tool = nodeTool(node.url, { stderr: 'rabbitctl-cannot: tool-missing\n', code: 69 });

@@ -6,6 +6,7 @@ import { RabbitHelp } from '../../src/cli/help/help.js';
 import { exitCodeExceptions, firstCommands, sectionNames } from '../../src/cli/help/topics.js';
 import { tools } from '../../src/cli/program.js';
 import { emptyConfig } from '../../src/config/config-file.js';
+import { parseConfig } from '../../src/config/config-parser.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import { Unavailable } from '../../src/errors.js';
 import { run, table } from './world.js';
@@ -43,6 +44,25 @@ test('help exit-codes has the codes and the documented exceptions', async () => 
   for (const [command] of exitCodeExceptions) expect(rows).toContain(command);
 });
 
+test('help connect has the path of the config file, a valid sample and real variables', async () => {
+  const env = { XDG_CONFIG_HOME: '/nonexistent/xdg' };
+  const { stdout } = await run(['help', 'connect'], { env });
+  expect(stdout).toContain('/nonexistent/xdg/rabbitctl/config.toml');
+  const { config } = await parseConfig(/^SAMPLE\n(.*?)^\S/ms.exec(stdout)?.[1] ?? '', '/config.toml');
+  expect(config.clusters.get('prod')?.nodes).toEqual(['rabbit@mq1']);
+  const variablesIn = (text: string) => text.match(/RABBITCTL_\w+/g) ?? [];
+  expect(variablesIn(stdout)).toContain('RABBITCTL_USERNAME');
+  expect(variablesIn(readFileSync('docs/connection-reference.md', 'utf8'))).toEqual(
+    expect.arrayContaining(variablesIn(stdout)),
+  );
+  expect((await run(['help', 'login'], { env })).stdout).toBe(stdout);
+  expect((await run(['-C', 'prod', 'settings'], { env })).stderr).toMatch(/xdg.rabbitctl.config\.toml.*help connect/s);
+});
+
+test('help upgrade begins with the upgrade of a cluster', async () => {
+  expect((await run(['help', 'upgrade'])).stdout).toMatch(/rolling-upgrade.*check-upgrade.*drain/s);
+});
+
 test.each(tools)('finds every command of %s by the long and the short name', async (tool) => {
   const own = commandsOfTool(tool, table);
   for (const command of own.names) {
@@ -66,6 +86,9 @@ test.each([
   ['rabbitmq-queues reset', "Did you mean 'rabbitmqctl reset'?"],
   ['diagnostics', 'help rabbitmq-diagnostics lists'],
   ['help exit-code', "Did you mean 'help exit-codes'?"],
+  ['login', 'help connect'],
+  ['config show', 'help connect'],
+  ['-n rabbit@lap login', 'help connect'],
   ['-v', 'Did you mean --version?'],
 ])('%s names the next step', async (line, hint) => {
   expect(await run(line.split(' '))).toMatchObject({ code: 64, stderr: expect.stringContaining(hint) });

@@ -160,7 +160,7 @@ describe('--dry-run', () => {
     expect(await ask('delete_user', 'eve', '--dry-run')).toEqual({
       code: 0,
       stdout: 'Deleting user "eve" ...\n',
-      stderr: '',
+      stderr: '--dry-run: nothing was run.\n',
     });
     expect(node.seen).toEqual([]);
     expect((await ask('list_queues', 'nmae', '--dry-run')).code).toBe(64);
@@ -234,4 +234,14 @@ it('reports a response that is not a list as a server error, without a stack tra
   const ran = await run(['--url', odd.url, '--api-only', 'list_users']);
   expect(ran.code).toBe(69);
   expect(ran.stderr).not.toContain('bug');
+});
+
+it.each([
+  ['exists', [{ name: 'shop' }], /^$/],
+  ['is not listed', [], /^Warning: virtual host "shop" does not exist, or user "ann" has no access to it/],
+  ['cannot be checked', 500, /^Warning: could not check that virtual host "shop" exists: .*500/],
+])('an empty list succeeds if its virtual host %s', async (_, vhosts, warning) => {
+  const { url } = await broker({ 'GET whoami': { name: 'ann', tags: ['management'] }, 'GET vhosts': vhosts });
+  const ran = await run(['--url', url, '--api-only', 'list_bindings', '-p', 'shop', '-o', 'json']);
+  expect(ran).toEqual({ code: 0, stdout: '[]\n', stderr: expect.stringMatching(warning) });
 });

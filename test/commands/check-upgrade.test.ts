@@ -267,6 +267,7 @@ it('only reads, shortens long lists and escapes names', async () => {
       text += chunk;
     }));
   expect([code, text.includes('\x1b')]).toEqual([69, false]);
+  expect(text).toMatch(/Not checked.*With SSH.*rolling-upgrade --to 4\.3\.6 --via auto plan\n/s);
   expect(text).toContain('and 490 more');
   expect(requests(seen).filter((request) => !request.startsWith('GET '))).toEqual([]);
   expect(seen.length).toBeLessThan(20);

@@ -45,6 +45,11 @@ const withArguments = (args: Queue['arguments'] = {}) => ({ queues: [{ ...orders
 
 const relaxed = (relaxedCheck = true) => ({ settings: [{ node: node.name, relaxedCheck }] });
 
+it.each(['shop', '/'])('the advice to measure keeps the selection in %s', (vhost) => {
+  const text = migrationText({ ...planned(), selection: { vhost, pattern: 'orders' } });
+  expect(text).toContain(`migrate-queues plan -p ${vhost} --pattern orders --measure\n`);
+});
+
 it('a healthy cluster passes every check, and the text says which speed it uses', () => {
   expect(planned({}, relaxed()).verdicts.filter(({ level }) => level !== 'ok')).toEqual([]);
   expect(migrationText(planned())).toMatch(/orders \(mirrored, 10 messages.*reference speed.*migrate-queues run/s);

@@ -109,6 +109,31 @@ describe('width', () => {
     expect(lines[2]).toMatch(/^日+… +5 {2}p$/);
   });
 
+  const alike = ['retry', 'error'].map((end) => `billing.invoice-created.${end}`);
+
+  test('the titles of numbers are cut before names', async () => {
+    const titles = ['name', 'messages', 'messages_ready', 'messages_unacknowledged', 'consumers'];
+    const text = await textOf(
+      list(
+        titles,
+        alike.map((name) => [name, 0, 0, 0, 0]),
+      ),
+      'table',
+      people,
+    );
+    expect(text).toMatch(/messages_un\w*….*created\.retry.*created\.error/s);
+    expect(Math.max(...text.split('\n').map(displayWidth))).toBe(80);
+  });
+
+  test('at every width, names and titles stay different, and a table either fits or is whole', async () => {
+    const rows = alike.map((name, at) => [name, `${'日'.repeat(5)}${at}${'本'.repeat(20)}`]);
+    for (let width = 1; width < 90; width++) {
+      const text = await textOf(list(['destination_name', 'destination_kind'], rows), 'table', { ...people, width });
+      expect(new Set(text.trim().split(/\s+/)).size, text).toBe(6);
+      expect(!text.includes('…') || text.split('\n').every((line) => displayWidth(line) <= width), text).toBe(true);
+    }
+  });
+
   test('nothing is cut where there is room', async () => {
     expect(await textOf(long, 'table', { ...people, width: 200 })).not.toContain('…');
   });

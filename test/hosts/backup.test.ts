@@ -152,7 +152,10 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       const byTool = { code: 0, stderr: expect.stringMatching(/^Asking the node's own rabbitmqctl: .*"Köln"\n$/) };
       expect(await run('export_definitions', file)).toMatchObject(byTool);
       expect(readFileSync(file, 'utf8')).toContain('"Köln"');
-      expect(await run('import_definitions', file, '--dry-run')).toMatchObject(byTool);
+      expect(await run('import_definitions', file, '--dry-run')).toMatchObject({
+        code: 0,
+        stderr: expect.stringMatching(/^Asking .*"Köln"\n--dry-run: nothing was changed.\n$/),
+      });
       expect(await run('import_definitions', file)).toMatchObject({ code: 0 });
       expect(await run('backup', directory)).toMatchObject(byTool);
       expect(await run('diff-definitions', directory)).toMatchObject(byTool);

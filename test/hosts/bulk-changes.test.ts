@@ -180,7 +180,8 @@ function describeChanges(lab: () => Lab): void {
     const deleted = await operator.run('delete_vhost', ...selection, '--yes');
     if (protects) await http('DELETE', `${at('vhosts', copy)}/deletion/protection`);
     expect(planned.stdout).toMatch(/^name\tqueues\tmessages\nbulk-2\t1\t1\n/);
-    expect(planned.stderr).toBe(protects ? 'Skipped "bulk-copy": it is protected from deletion\n' : '');
+    const skipped = protects ? 'Skipped "bulk-copy": it is protected from deletion\n' : '';
+    expect(planned.stderr).toBe(`${skipped}--dry-run: nothing was changed.\n`);
     expect(deleted).toMatchObject({ code: 0, stdout: planned.stdout });
     expect((await names('vhosts')).filter((name) => /^(bulk-|\/$)/.test(name))).toEqual(protects ? ['/', copy] : ['/']);
   });

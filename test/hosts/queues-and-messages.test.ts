@@ -31,14 +31,15 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
   });
 
   const run = (...argv: string[]) => operator.run(...argv, '-p', vhost);
+  const notes = (argv: string[]) => (argv.includes('--dry-run') ? '--dry-run: nothing was changed.\n' : '');
   const json = async (...argv: string[]) => {
     const { code, stdout, stderr } = await run(...argv, '--json');
-    expect({ argv, code, stderr }).toEqual({ argv, code: 0, stderr: '' });
+    expect({ argv, code, stderr }).toEqual({ argv, code: 0, stderr: notes(argv) });
     return JSON.parse(stdout) as readonly Record<string, unknown>[];
   };
   const seen = (path: string) => http('GET', `${path.replace('VHOST', encodeURIComponent(vhost))}`);
   const done = async (...argv: string[]) =>
-    expect({ argv, ...(await run(...argv)) }).toMatchObject({ argv, code: 0, stderr: '' });
+    expect({ argv, ...(await run(...argv)) }).toMatchObject({ argv, code: 0, stderr: notes(argv) });
   const refused = async (code: number, says: string, ...argv: string[]) =>
     expect({ argv, ...(await run(...argv)) }).toMatchObject({ argv, code, stderr: expect.stringContaining(says) });
 
@@ -148,6 +149,18 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     if (code === 0 && left > 0) expect(ended.stdout).toContain('Nothing was deleted.');
     expect(await json(...argv, '--dry-run')).toHaveLength(left);
   });
+
+  // Only the node tool has pids.
+  test.each(['list_queues', 'list_exchanges', 'list_bindings', 'list_queues pid'])(
+    '%s warns of a mistyped virtual host',
+    async (line) => {
+      expect(await operator.run(...line.split(' '), '-p', 'a b/x', '-q', '-o', 'json')).toMatchObject({
+        code: 0,
+        stdout: '[]\n',
+        stderr: `Warning: virtual host "a b/x" does not exist. Did you mean "${vhost}"?\n`,
+      });
+    },
+  );
 
   test('deletes bindings by pattern', async () => {
     await done('declare_exchange', 'many', '--type', 'topic');

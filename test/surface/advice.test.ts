@@ -31,6 +31,7 @@ it('a command that a finding advises ends its line, so that it can be copied', (
 
 const samples: Record<string, string> = {
   to: '4.2.0',
+  via: 'auto',
   'target-version': '4.2.0',
   'default-queue-type': 'shop=quorum',
   filter: 'name=orders',

@@ -14,7 +14,9 @@ const ssh = ['ssh/', 'text/quote.ts'];
 const belowChecks = [...model, 'config/', 'api/', 'machines/', ...ssh, 'errors.ts'];
 
 /** The pure files of `format` that folders use to write text for people. */
-const text = ['result', 'visible', 'colours', 'prose', 'grouped', 'time-text'].map((name) => `format/${name}.ts`);
+const text = ['result', 'visible', 'colours', 'prose', 'shorten-apart', 'grouped', 'time-text'].map(
+  (name) => `format/${name}.ts`,
+);
 
 const belowCluster = ['versions/', 'api/', 'format/', 'errors.ts', 'async/items.ts'];
 

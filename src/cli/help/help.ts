@@ -10,15 +10,19 @@ import { displayedCommandName, programName } from '../program.js';
 import { commandRequirements } from './requirements.js';
 import {
   actions,
+  connectExamples,
+  connectVariables,
   exitCodeExceptions,
   exitCodes,
   firstCommands,
   guideOf,
   locateGuide,
   type Section,
+  sampleConfig,
   sectionNames,
   sections,
   sectionWords,
+  upgradeCommands,
 } from './topics.js';
 
 /** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
@@ -59,7 +63,7 @@ export class RabbitHelp extends Help {
       `Usage: ${program} [-n rabbit@HOST | --url URL | -C CLUSTER] COMMAND …`,
     ];
     const more = [
-      [`${program} help COMMAND`, 'one command; also: help options, help exit-codes'],
+      [`${program} help COMMAND`, 'one command; also: help connect, options, exit-codes'],
       [`${program} help --all`, `all ${table.names.length} commands, with those of RabbitMQ's tools`],
       [`${program} help SECTION`, sectionNames.join(', ')],
     ] as const;
@@ -85,7 +89,35 @@ export class RabbitHelp extends Help {
     const plain = (text: string) => text.toLowerCase().replace(/[-_]/g, ' ');
     const lists = this.#sections(table, (key) => [sectionWords[key], sections[key]].map(plain).includes(plain(typed)));
     if (lists.length === 0) return undefined;
-    return paragraphs(...lists, this.wrap(`${programName()} help COMMAND describes a command.`, 0));
+    const related = plain(typed) === 'upgrade' ? upgradeCommands.flatMap((name) => table.describe(name) ?? []) : [];
+    return paragraphs(
+      this.#commands('Upgrade of a whole cluster:', related),
+      ...lists,
+      this.wrap(`${programName()} help COMMAND describes a command.`, 0),
+      plain(typed).startsWith('configuration') ? this.#connectPointer() : '',
+    );
+  }
+
+  /** `configFile` is the default path on this machine. */
+  connectHelp(configFile: string): string {
+    const login =
+      'There is no login command: each call takes its user from options, variables or the config file, in this order. A terminal asks for a missing password. Without a user, rabbitctl tries guest, and then SSH.';
+    return paragraphs(
+      this.wrap(login, 0),
+      this.section('EXAMPLES', connectExamples.map((line) => `${programName()} ${line}`).join('\n')),
+      this.section('VARIABLES', this.#columns(connectVariables)),
+      this.section('CONFIG FILE', configFile),
+      this.section('SAMPLE', sampleConfig),
+      this.wrap(
+        'Paths are relative to the file. The command settings shows each value and its origin, and doctor tests the connection.',
+        0,
+      ),
+      this.section('GUIDE', locateGuide('docs/configuration.md')),
+    );
+  }
+
+  #connectPointer(): string {
+    return this.wrap(`${programName()} help connect explains logins, variables and config.toml.`, 0);
   }
 
   /** Lists a table that holds the commands of one node tool. */
@@ -121,7 +153,10 @@ export class RabbitHelp extends Help {
 
   globalOptionsHelp(): string {
     const shown = Object.entries<Flag>(globalFlags).filter(([, flag]) => !flag.hidden);
-    return paragraphs(this.section('GLOBAL OPTIONS', renderColumns(this, this.opts.maxWidth, shown.map(optionLine))));
+    return paragraphs(
+      this.section('GLOBAL OPTIONS', renderColumns(this, this.opts.maxWidth, shown.map(optionLine))),
+      this.#connectPointer(),
+    );
   }
 
   #columns(rows: HelpPage['options']): string {

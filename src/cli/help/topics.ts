@@ -58,10 +58,45 @@ export const sectionNames: readonly string[] = [...new Set(Object.values(section
 
 /** The words that `help` accepts besides commands, with their descriptions. */
 export const helpTopics: ReadonlyMap<string, string> = new Map([
+  ['connect', 'logins, variables and the config file'],
   ['options', 'global options'],
   ['exit-codes', 'exit codes'],
   ...sectionNames.map((name) => [name, 'a section of commands'] as const),
 ]);
+
+/** Words that lead to `help connect`. Other tools have commands of these names. */
+export const connectWords: readonly string[] = ['connect', 'login', 'config', 'configure', 'config_file'];
+
+export const connectExamples: readonly string[] = [
+  '--url http://mq1:15672 --username ops list_queues',
+  '-n rabbit@mq1 --username ops --password-file FILE list_users',
+  '-C prod list_queues',
+];
+
+export const connectVariables: readonly (readonly [string, string])[] = [
+  ['RABBITCTL_URL', 'the management API, as --url'],
+  ['RABBITCTL_USERNAME', 'the user, as --username'],
+  ['RABBITCTL_PASSWORD', 'its password'],
+  ['RABBITCTL_PASSWORD_FILE', 'a file with it, as --password-file'],
+  ['RABBITCTL_TOKEN', 'an OAuth 2 token, in place of user and password'],
+  ['RABBITCTL_CA', 'the CA file for HTTPS'],
+  ['RABBITCTL_NODE', 'the node, as -n'],
+  ['RABBITCTL_SSH', "the node's machine, as --ssh"],
+  ['RABBITCTL_CLUSTER', 'a cluster of the config file, as -C'],
+  ['RABBITCTL_CONFIG', 'another config file, as --config'],
+];
+
+export const sampleConfig = `default = "prod"
+
+[clusters.prod]
+nodes = ["rabbit@mq1"]
+api.url = "http://{host}:15672"
+api.username = "ops"
+api.password_file = "prod-password"
+ssh.user = "deploy"`;
+
+/** What `help upgrade` lists before the node tool's commands. */
+export const upgradeCommands: readonly string[] = ['rolling-upgrade', 'check-upgrade', 'migrate-queues plan'];
 
 /** The table of docs/script-reference.md, for `help exit-codes` and the manual page. */
 export const exitCodes: readonly (readonly [string, string])[] = [

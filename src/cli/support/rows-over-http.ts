@@ -1,6 +1,6 @@
 import { collectItems, type Items, mapBatches } from '../../async/items.js';
 import type { Settings } from '../../config/settings.js';
-import { NotOverHttp, UsageError } from '../../errors.js';
+import { PartlyOverHttp, UsageError } from '../../errors.js';
 import { Atom, type Properties } from '../../format/erlang/term.js';
 import { type Result, type Rows, value } from '../../format/result.js';
 import { nearest } from '../../text/nearest.js';
@@ -92,11 +92,11 @@ export async function mapsAsRows(
   const sameKeys = maps.every((map) => Object.keys(map).length === columns.length);
   if (toolWorks && !settings.apiOnly.value) {
     if (outputFormat === 'json' && !sameKeys && flags.formatter === 'json_stream')
-      throw new NotOverHttp(mixedKeysReason);
-    if (outputFormat !== 'json' && !sameKeys) throw new NotOverHttp(mixedKeysReason);
+      throw new PartlyOverHttp(mixedKeysReason);
+    if (outputFormat !== 'json' && !sameKeys) throw new PartlyOverHttp(mixedKeysReason);
     if (outputFormat !== 'json' && maps.length > 0) {
       if (!['table', undefined].includes(flags.formatter) || !mapsAreSorted((await version()).erlang))
-        throw new NotOverHttp('HTTP does not report the column order');
+        throw new PartlyOverHttp('HTTP does not report the column order');
     }
   }
   if (outputFormat === 'json' && !sameKeys && flags.formatter !== 'json_stream') return value(maps);
@@ -119,7 +119,7 @@ export function handleMissingColumns(
 ): void {
   if (columns.length === 0) return;
   const reason = `HTTP does not provide ${columns.join(', ')} as the node tool prints it`;
-  if (!settings.apiOnly.value) throw new NotOverHttp(reason);
+  if (!settings.apiOnly.value) throw new PartlyOverHttp(reason);
   note(`${reason}: values are empty or incomplete.`);
 }
 
@@ -129,5 +129,5 @@ const groupingFormatters: ReadonlySet<string> = new Set(['erlang', 'string', 'st
 /** Throws NotOverHttp for a formatter that exposes rabbitmqctl's row grouping. With --api-only, all rows form one group. */
 export function rejectGroupingFormatter(rows: string, formatter: string | undefined, settings: Settings): void {
   if (!settings.apiOnly.value && groupingFormatters.has(formatter ?? ''))
-    throw new NotOverHttp(`HTTP does not report which ${rows} the node tool groups together`);
+    throw new PartlyOverHttp(`HTTP does not report which ${rows} the node tool groups together`);
 }

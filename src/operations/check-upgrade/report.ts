@@ -5,6 +5,7 @@ import { type Paint, painter, type StreamColours } from '../../format/colours.js
 import { counted, folded } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
 import { visible, visibleJson, visibleLines } from '../../format/visible.js';
+import { commandToType } from '../../text/advice.js';
 import { andMore } from '../../text/first-few.js';
 import { type Facts, hopName } from './facts.js';
 
@@ -87,11 +88,16 @@ function reportText({ from, to, hops, blocked, findings, not_checked, passed }: 
     return some.length === 0 ? [] : [title, ...some.flatMap(findingLines).map(visibleLines)];
   };
   const verdict = blocked ? `The cluster is not ready for ${to}.` : `Nothing known stands in the way of ${to}.`;
+  const plan = commandToType('rolling-upgrade', ['plan'], { to, via: hops.length > 1 ? 'auto' : undefined });
   const sections = [
     [visible(`Upgrade: ${[from, ...hops.map((hop) => hopName({ hops }, hop.to))].join(' → ')}`)],
     ofLevel('blocker'),
     ofLevel('warning'),
-    ['Not checked', ...not_checked.map(({ check, reason }) => visible(`  ? ${check}: ${reason}`))],
+    [
+      'Not checked',
+      ...not_checked.map(({ check, reason }) => visible(`  ? ${check}: ${reason}`)),
+      `  With SSH, this also checks the machines, their configuration and their logs: ${plan}`,
+    ],
     passed.length === 0 ? [] : [`Passed: ${passed.join(', ')}`],
     [paint(visible(verdict), blocked ? 'bad' : 'good')],
   ];

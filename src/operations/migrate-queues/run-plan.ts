@@ -144,7 +144,7 @@ async function planStart(
       ...vhostLines(plan, survey.version),
       ...(queues.length === 0
         ? []
-        : [...(into === undefined ? [overflowText(vhost, overrides)] : []), speedText(speed)]),
+        : [...(into === undefined ? [overflowText(vhost, overrides)] : []), speedText(speed, { ...selection, vhost })]),
     ],
     verdicts: [...verdicts, ...(queues.length === 0 ? [] : links)],
   };

@@ -1,5 +1,6 @@
 import { runTitle } from '../../cluster/runs/run-kind.js';
 import type { Paint } from '../../format/colours.js';
+import { shortenApart } from '../../format/shorten-apart.js';
 import { stopwatch } from '../../format/time-text.js';
 import type { RunOutcome } from '../records/event.js';
 import type { Activity, Board, NodeRow } from './board.js';
@@ -25,7 +26,13 @@ export function boardLines(board: Board, frame: Frame, look: DisplayStyle, paint
   const clusterLines =
     board.whole === undefined ? [] : [activeLine('cluster', board.whole, ended !== undefined, frame.now)];
   const room = Math.max(1, frame.rows - 1 - clusterLines.length);
-  const rows = board.rows.filter(({ name }) => !frame.omitted.includes(name));
+  const shortened = shortenApart(
+    board.rows.map(({ name }) => name),
+    nameWidth,
+  );
+  const rows = board.rows.flatMap((row) =>
+    frame.omitted.includes(row.name) ? [] : { ...row, name: shortened(row.name) },
+  );
   const lines = [...clusterLines, ...windowOf(rows, room, ended, frame.now)];
   const title = look.shorten(look.visible(titleOf(board, frame.now)), frame.columns);
   const all = [title, ...lines.map((line) => renderLine(line, nameWidth, frame.columns, look, paint))];

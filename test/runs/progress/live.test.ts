@@ -101,7 +101,7 @@ it.each([
     expect(terminal.text.match(/rabbit@mq2 +(pending|done)/g)?.length ?? 0).toBeLessThanOrEqual(1);
   });
   renderer.close();
-  expect(terminal.text).toMatch(/✓ rabbit@m.*\n.*✓ rabbit@m.*\n.*✓ rabbit@m/);
+  expect(terminal.text).toMatch(/✓ \S+@mq1.*\n.*✓ \S+@mq2.*\n.*✓ \S+@mq3/);
 });
 
 it('fifty nodes on 24 rows: shows the active node, its neighbours and a count of the rest', () => {

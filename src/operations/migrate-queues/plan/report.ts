@@ -13,7 +13,6 @@ import type { Change } from '../../../queues/quorum/settings.js';
 import { entranceOf } from '../../../queues/rules/entrance.js';
 import { verdictsText } from '../../../runs/progress/plan-text.js';
 import { amqp10Lines } from '../../../runs/steps/moved-messages.js';
-import { commandToType } from '../../../text/advice.js';
 import { hideInReport, hideSecrets } from '../../../text/hide-secrets.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { type MigrationPlan, planMigration } from './migration-plan.js';
@@ -93,7 +92,7 @@ export function migrationText(plan: MigrationPlan, leftovers: readonly string[] 
     ...(isBrief ? [vhostTotals(vhosts)] : vhosts.map((vhost) => vhostLines(vhost, survey.version))).map((lines) =>
       lines.join('\n'),
     ),
-    withWork.length === 0 ? '' : speedText(plan.speed),
+    withWork.length === 0 ? '' : speedText(plan.speed, selection),
     verdictsText(isBrief ? foldWarnings(verdicts) : verdicts),
     isBlocked(plan) ? '' : next,
     leftovers.join('\n'),
@@ -271,16 +270,13 @@ function clientLines({ declaration, outcome, advice }: ClientAdvice): readonly s
 }
 
 /** Says which figures the prediction uses. */
-export function speedText({
-  source,
-  messagesPerSecond,
-  bytesPerSecond,
-  secondsPerQueue,
-  roundTripSeconds,
-}: Speed): string {
+export function speedText(
+  { source, messagesPerSecond, bytesPerSecond, secondsPerQueue, roundTripSeconds }: Speed,
+  selection: Selection,
+): string {
   const figures = `${messagesPerSecond} messages/s, ${sizeText(bytesPerSecond)}/s, ${secondsPerQueue.toFixed(2)} s a queue`;
   const distance = `They include the measured round trip of ${Math.round(roundTripSeconds * 1000)} ms.`;
   return source === 'measured'
     ? `Times use the speed measured on this cluster: ${figures}.\n${distance}`
-    : `Times use the reference speed of a small test machine: ${figures}.\n${distance}\nTo measure this cluster with test messages: ${commandToType('migrate-queues plan', [], { measure: true })}`;
+    : `Times use the reference speed of a small test machine: ${figures}.\n${distance}\nTo measure this cluster with test messages: ${migrationCommandLine(selection, { measure: true })}`;
 }

@@ -44,18 +44,21 @@ export interface Selection {
   readonly 'delivery-limit'?: string | undefined;
 }
 
-/** Returns the command line that converts a selection, or that plans it if it has no virtual host. */
-export function migrationCommandLine({
-  vhost,
-  pattern,
-  policy,
-  into,
-  'skip-federation': skipFederation,
-  drop,
-  'default-queue-type': defaultQueueType,
-  'delivery-limit': deliveryLimit,
-  'keep-classic': keepClassic,
-}: Selection): string {
+/** Returns the command line that converts a selection, or that plans it if it has no virtual host or should `measure`. */
+export function migrationCommandLine(
+  {
+    vhost,
+    pattern,
+    policy,
+    into,
+    'skip-federation': skipFederation,
+    drop,
+    'default-queue-type': defaultQueueType,
+    'delivery-limit': deliveryLimit,
+    'keep-classic': keepClassic,
+  }: Selection,
+  { measure = false } = {},
+): string {
   const flags = flagsOf({
     vhost,
     pattern,
@@ -67,8 +70,8 @@ export function migrationCommandLine({
     defaultQueueType,
     deliveryLimit,
   });
-  return vhost === undefined
-    ? commandToType('migrate-queues plan', [], flags)
+  return vhost === undefined || measure
+    ? commandToType('migrate-queues plan', [], { ...flags, measure })
     : commandToType('migrate-queues run', [], flags);
 }
 
