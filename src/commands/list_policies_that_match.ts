@@ -1,5 +1,5 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies, type Policy } from '../api/policies.js';
+import { listPolicies } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, option, text, vhost } from '../cli/flags/input.js';
@@ -7,6 +7,7 @@ import { noSuchQueue } from '../cli/support/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { NotFound, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { visible } from '../format/visible.js';
 import { policiesThatMatch, policyJson, policyTermRows } from '../queues/policies.js';
 
 export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPoliciesThatMatch> {
@@ -47,7 +48,11 @@ export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPolici
       return value({ result: 'error', message: 'object (queue, exchange) not found', policies: [] });
     }
     const matched = { name, ...(isQueue && { queueType: queue?.type ?? '' }) };
-    const policies = policiesThatMatch(await listPoliciesOrEmpty(api, vhost), matched, rabbitmq);
+    const all = await unlessNotFound(listPolicies(api, vhost));
+    // Like the node tool, this succeeds without the virtual host.
+    if (all === undefined)
+      this.context.note(visible(`Warning: virtual host "${vhost}" does not exist, or is closed to this user.`));
+    const policies = policiesThatMatch(all ?? [], matched, rabbitmq);
     if (isJson) return value({ result: 'ok', policies: policies.map((policy) => policyJson(policy, rabbitmq)) });
     const isTable = ['pretty_table', undefined].includes(flags.formatter);
     return policyTermRows(policies, {
@@ -61,10 +66,6 @@ async function findQueue(api: ManagementApi, vhost: string, name: string): Promi
   if (name === '') return undefined;
   return unlessNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)));
 }
-
-/** rabbitmqctl does not check that the virtual host exists. */
-const listPoliciesOrEmpty = async (api: ManagementApi, vhost: string): Promise<readonly Policy[]> =>
-  (await unlessNotFound(listPolicies(api, vhost))) ?? [];
 
 async function unlessNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {

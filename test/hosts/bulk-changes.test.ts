@@ -67,7 +67,7 @@ function describeChanges(lab: () => Lab): void {
         after: { 'max-length': 20, 'dead-letter-routing-key': '1,a=b' },
       },
     ]);
-    expect(await json('update_policy', ...line)).toEqual(planned);
+    expect(await json('update_policy', ...line)).toEqual({ ...planned, stderr: '' });
     expect(await http('GET', at('policies', shop, 'limit'))).toEqual({
       ...{ vhost: shop, name: 'limit', pattern: '^orders', 'apply-to': 'queues', priority: 3 },
       definition: { 'max-length': 20, 'dead-letter-exchange': 'dead', 'dead-letter-routing-key': '1,a=b' },

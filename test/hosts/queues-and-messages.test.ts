@@ -162,6 +162,11 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     },
   );
 
+  test('list_policies_that_match warns of it, too', async () => {
+    const ran = await operator.run('list_policies_that_match', 'e', '--object-type', 'exchange', '-p', 'a b/x');
+    expect(ran).toMatchObject({ code: 0, stderr: expect.stringContaining('"a b/x" does not exist') });
+  });
+
   test('deletes bindings by pattern', async () => {
     await done('declare_exchange', 'many', '--type', 'topic');
     await done('declare_queue', 'q');
