@@ -1,10 +1,10 @@
 // npm run demo [-- [SUITE] [--keep]]: shows the main job on three real brokers. Works in a fresh clone.
 import { command } from '../release/child.mjs';
-import { brokerSource, whatToInstall } from './demo/programs.mjs';
+import { brokerSource, whatToInstall } from './programs.mjs';
 import { prepare, root } from './prepare.mjs';
 
-if (process.getuid?.() !== 0 && brokerSource() === undefined) {
-  process.stderr.write(whatToInstall);
+if (brokerSource() === undefined) {
+  process.stderr.write(whatToInstall());
   process.exit(69);
 }
 await prepare();
@@ -12,6 +12,7 @@ await prepare();
 process.on('SIGINT', () => {});
 await command(process.execPath, ['--import', 'tsx', 'test/demo/demo.ts', ...process.argv.slice(2)], {
   cwd: root,
+  stdio: 'inherit',
 }).catch(() => {
   process.exitCode = 1;
 });

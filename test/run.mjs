@@ -6,11 +6,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { batchScheduling } from './batch-scheduling.mjs';
 import { prepare, root } from './prepare.mjs';
+import { brokerSource, whatToInstall } from './programs.mjs';
 
 // Only a whole tier has a time budget to report.
 if (process.argv.length === 2) process.env.RABBITCTL_TESTS_STARTED ??= String(Date.now() / 1000);
-// `test/sweeps.ts` builds once for all its files.
-if (!process.env.RABBITCTL_IS_BUILT) await prepare();
+if (brokerSource() === undefined) process.stderr.write(whatToInstall());
+// `test/sweeps.ts` builds and asks once for all its files.
+if (!process.env.RABBITCTL_IS_BUILT) {
+  await prepare();
+  const { tsImport } = await import('tsx/esm/api');
+  const { askForTestHosts } = await tsImport('./ask-for-hosts.ts', import.meta.url);
+  await askForTestHosts().catch((error) => {
+    process.stderr.write(`${error.message}\n`);
+    process.exit(69);
+  });
+}
 batchScheduling();
 const child = spawn(process.execPath, ['node_modules/vitest/vitest.mjs', 'run', ...process.argv.slice(2)], {
   cwd: root,

@@ -1,4 +1,5 @@
 // npm run test:sweeps -- [--list] [1/7] [PART-OF-PATH …]. CONTRIBUTING.md ("Sweeps") describes it.
+import { askForTestHosts } from './ask-for-hosts.js';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
@@ -30,6 +31,7 @@ async function main(argv: readonly string[]): Promise<void> {
   if (narrowing) throw new Error(`${narrowing} changes what the sweeps test: unset it, or use npm test -- FILE`);
   const toDo = files.filter((file) => !before.has(file));
   say(`${toDo.length} of ${files.length} files to run; the journal is ${journal}`);
+  await askForTestHosts(true);
   mkdirSync(logs, { recursive: true });
   execFileSync(process.execPath, ['release/build.mjs'], { stdio: 'inherit' });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stopped.abort());

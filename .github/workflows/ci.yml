@@ -42,6 +42,7 @@ jobs:
   real-nodes:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 100 }}
+    env: { RABBITCTL_INSTALL: upgrade }
     # The test hosts need root on Debian, namespaces, and a directory that is not on overlayfs.
     container:
       image: node:20-bookworm

@@ -1,11 +1,13 @@
+import { askForHosts } from '../lab/consent.js';
+import { repackUnavailable } from '../lab/repacked.js';
 import { parseArgs } from 'node:util';
-import { labUnavailable } from '../lab/debian-packages.js';
-import { stopwatch } from '../lab/report.js';
+import { labPackages, labUnavailable } from '../lab/debian-packages.js';
+import { reportToStderr, stopwatch } from '../lab/report.js';
 import type { DemoCluster } from './demo-cluster.js';
 import { startHosts } from './hosts.js';
-import { condaInstallation, installationOf } from './installations.js';
+import { condaInstallation, installationOf, unpackedInstallation } from './installations.js';
 import { startOwnBrokers } from './own-brokers.js';
-import { brokerSource, whatToInstall } from './programs.mjs';
+import { brokerSource, whatToInstall } from '../programs.mjs';
 import { tellStory } from './story.js';
 
 try {
@@ -20,11 +22,6 @@ async function demo(): Promise<void> {
   const keep = values.keep === true;
   const seconds = stopwatch();
   const cluster = await startCluster(positionals[0], keep);
-  if (cluster === undefined) {
-    process.stderr.write(whatToInstall);
-    process.exitCode = 69;
-    return;
-  }
   try {
     await tellStory(cluster);
     process.stdout.write(`\nThe demo succeeded in ${seconds()}.\n`);
@@ -34,13 +31,21 @@ async function demo(): Promise<void> {
   }
 }
 
-async function startCluster(suite: string | undefined, keep: boolean): Promise<DemoCluster | undefined> {
-  const reason = labUnavailable();
-  if (reason === undefined) return startHosts(suite ?? 'trixie', keep);
-  if (suite !== undefined) throw new Error(`a demo on hosts of ${suite} ${reason}. Run it without "${suite}".`);
-  const { conda, server } = brokerSource() ?? {};
+async function startCluster(suite: string | undefined, keep: boolean): Promise<DemoCluster> {
+  const { conda, server, apt } = brokerSource() ?? {};
+  const hostsHaveTwoVersions = repackUnavailable('3.13') === undefined;
+  // An upgrade between two real versions shows more than hosts do.
+  if (suite !== undefined || hostsHaveTwoVersions || !conda) {
+    await askForHosts([...labPackages.hosts, ...labPackages.repacking]);
+    const reason = labUnavailable();
+    if (reason === undefined) return startHosts(suite ?? (hostsHaveTwoVersions ? '3.13' : 'trixie'), keep);
+    if (suite !== undefined) throw new Error(`a demo on hosts of ${suite} ${reason}. Run it without "${suite}".`);
+    if (process.getuid?.() === 0) reportToStderr(`The demo uses plain brokers, because a demo on hosts ${reason}.`);
+  }
   if (conda) return startOwnBrokers(await condaInstallation(conda, '3.13.7'), await condaInstallation(conda, '4.2.5'));
-  return server ? startOwnBrokers(await installationOf(server)) : undefined;
+  if (server) return startOwnBrokers(await installationOf(server));
+  if (apt) return startOwnBrokers(await unpackedInstallation());
+  throw new Error(whatToInstall());
 }
 
 function howToGoOn({ binDirectory, nodes, downCommand }: DemoCluster): string {

@@ -1,15 +1,17 @@
+import { packagesOf, presentPackages } from '../lab/packages.js';
+import { publish } from '../lab/repository.js';
 import { join } from 'node:path';
-import { upLab } from '../lab/lab.js';
+import { type Lab, upLab } from '../lab/lab.js';
 import { programArgv } from '../program.js';
 import { publishVersions } from '../upgrade-hosts/cluster-of-lab.js';
 import type { DemoCluster } from './demo-cluster.js';
 import { writeLauncher } from './launcher.js';
 
-/** Starts three Debian hosts with SSH, whose apt repository offers a later revision of their RabbitMQ. Needs root. */
+/** Starts three Debian hosts with SSH, whose apt repository offers a later RabbitMQ. Needs root. */
 export async function startHosts(suite: string, keep: boolean): Promise<DemoCluster> {
   const lab = await upLab({ suite, hosts: 3, prefix: 'demo', keep });
   try {
-    const { patch1 } = await publishVersions(lab);
+    const { target, version } = await offerUpgrade(lab);
     const binDirectory = join(lab.directory, 'bin');
     const env = { RABBITCTL_CONFIG: lab.configFile, XDG_STATE_HOME: join(lab.directory, 'state') };
     writeLauncher(join(binDirectory, 'rabbitctl'), env, programArgv([]));
@@ -18,7 +20,7 @@ export async function startHosts(suite: string, keep: boolean): Promise<DemoClus
       nodes: lab.hosts.map(({ node }) => node) as [string, string, string],
       addresses: lab.hosts.map(({ address }) => address),
       binDirectory,
-      rollingRun: { line: `rabbitctl rolling-upgrade --to ${patch1} --yes`, version: lab.version },
+      rollingRun: { line: `rabbitctl rolling-upgrade --to ${target} --yes`, version },
       downCommand: 'npm run lab -- down demo',
       down: () => lab.down(),
     };
@@ -26,4 +28,11 @@ export async function startHosts(suite: string, keep: boolean): Promise<DemoClus
     await lab.down();
     throw error;
   }
+}
+
+/** No supported upgrade leads from one of Debian's versions to the next, so they get a later revision of their package. */
+async function offerUpgrade(lab: Lab): Promise<{ readonly target: string; readonly version: string }> {
+  if (lab.suite !== '3.13') return { target: (await publishVersions(lab)).patch1, version: lab.version };
+  await publish(lab, [...(await presentPackages('3.13')), ...(await packagesOf('3.13', '4.2'))]);
+  return { target: '4.2.5', version: '4.2.5' };
 }

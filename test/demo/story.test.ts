@@ -2,13 +2,15 @@ import { expect, test } from 'vitest';
 import { tryRun } from '../lab/child-process.js';
 import { labUnavailable } from '../lab/debian-packages.js';
 import { runsTier } from '../tiers.js';
-import { brokerSource } from './programs.mjs';
+import { brokerSource } from '../programs.mjs';
+import { titled } from '../skipping.js';
 
 // Where hosts can run, other tests cover the same ground, so only the sweeps repeat it.
-const isWanted = labUnavailable() === undefined ? runsTier('all') : brokerSource() !== undefined;
+const isWanted = labUnavailable() !== undefined || runsTier('all');
+const lack = brokerSource() ? undefined : 'has no micromamba, rabbitmq-server or apt';
 
-test.runIf(isWanted)(
-  'the demo clusters three brokers, and rolls through them without losing a message',
+test.runIf(isWanted && !lack)(
+  titled('the demo clusters three brokers, and rolls through them without losing a message', lack),
   async () => {
     const { code, stdout, stderr } = await tryRun([process.execPath, '--import', 'tsx', 'test/demo/demo.ts'], {
       deadline: 1800,

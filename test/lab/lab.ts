@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { baseSystem } from './base-system.js';
 import { makeCertificates } from './certificates.js';
 import { boot, mountRoot } from './container.js';
-import { installMissing, labUnavailable } from './debian-packages.js';
+import { installMissing, labPackages, labUnavailable } from './debian-packages.js';
 import { clearLeftBehind, takeDown } from './down.js';
 import { fitInotifyLimit } from './inotify-limit.js';
 import { makeLoginKey, writeLabFiles } from './lab-files.js';
@@ -71,7 +71,7 @@ export async function upLab(options: LabOptions): Promise<Lab> {
   const reason = labUnavailable();
   if (reason) throw new Error(`no lab here: ${reason}`);
   const report = options.report ?? reportToStderr;
-  await installMissing(['mmdebstrap', 'systemd-container', 'iproute2', 'openssh-client', 'openssl'], report);
+  await installMissing(labPackages.hosts, report);
   await clearLeftBehind(report);
   const base = await baseSystem(options.suite, report);
   const record = await claim(options, base);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type BaseSystem, baseSystem, machineMirror } from './base-system.js';
 import { makeOnce, packagesIn } from './cache.js';
 import { run } from './child-process.js';
-import { installMissing } from './debian-packages.js';
+import { installMissing, labPackages } from './debian-packages.js';
 import { debianRelease, isRepacked, repackedPackages } from './repacked.js';
 import { type Report, reportToStderr } from './report.js';
 
@@ -11,7 +11,7 @@ import { type Report, reportToStderr } from './report.js';
 export function presentPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {
   if (isRepacked(suite)) return repackedPackages(suite, report);
   return cachedPackages(suite, 'present', report, async (base, directory) => {
-    await installMissing(['dpkg-dev', 'dpkg-repack', 'fakeroot'], report);
+    await installMissing(labPackages.repacking, report);
     for (const name of brokerPackages(base)) {
       await run([
         'sh',

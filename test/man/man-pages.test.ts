@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { exitCodes } from '../../src/cli/help/topics.js';
 import { tryRun } from '../lab/child-process.js';
-import { installMissing, labUnavailable } from '../lab/debian-packages.js';
+import { installMissing, labPackages, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
 import { table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
@@ -13,7 +13,7 @@ import { manPages } from './man-pages.js';
 const pages = await manPages(table);
 
 beforeAll(async () => {
-  if (labUnavailable() === undefined) await installMissing(['mandoc', 'groff-base'], reportToStderr);
+  if (labUnavailable() === undefined) await installMissing(labPackages.manPages, reportToStderr);
 });
 
 it('there is a page for each command, and a main page', () => {

@@ -1,8 +1,8 @@
-import { installWithoutStarting, labUnavailable } from '../lab/debian-packages.js';
+import { installWithoutStarting, labPackages, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
 
 /** Vitest calls this before the unit tests, because some of them start a real sshd and need it installed. */
 export default async function setup(): Promise<void> {
   if (labUnavailable()) return;
-  await installWithoutStarting(['openssh-server', 'openssh-client', 'openssl'], 'ssh', reportToStderr);
+  await installWithoutStarting(labPackages.sshd, 'ssh', reportToStderr);
 }

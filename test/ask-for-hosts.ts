@@ -1,0 +1,11 @@
+import { askForHosts } from './lab/consent.js';
+import { labPackages, labUnavailable } from './lab/debian-packages.js';
+import { runsTier } from './tiers.js';
+
+/** Asks for all that the tier `quick` installs. Throws if a higher tier was asked for, and would lose its hosts. */
+export async function askForTestHosts(needsHosts = runsTier('ci')): Promise<void> {
+  if (labUnavailable()) return;
+  await askForHosts(Object.values(labPackages).flat());
+  const reason = labUnavailable();
+  if (reason && needsHosts) throw new Error(`this tier needs hosts, but this machine ${reason}`);
+}
