@@ -46,7 +46,7 @@ export default class CountReporter implements Reporter {
       if (modules.length > 10) process.stdout.write(`\n${slowestFiles(modules)}\n`);
       if (rows.length > 0) process.stdout.write(`\nparity: ${parityLine(rows, differences.size)}\n`);
       if (skipped.length > 0) process.stdout.write(`\n${skippedLines(skipped)}\n`);
-      process.stdout.write(`\n${wallTimeLine()}\n`);
+      process.stdout.write(`\nreal nodes: ${realNodesLine(modules)}\n${wallTimeLine()}\n`);
       process.stdout.write(`\n${passed} passed, ${failed} failed\n`);
     });
   }
@@ -63,13 +63,24 @@ function lackOf(test: TestCase): string | undefined {
 const mustRunHosts = (): boolean =>
   runsTier('ci') && process.env.RABBITCTL_LABS === undefined && labUnavailable() === undefined;
 
-/** The container labs need a kind of machine that many who can run hosts do not have. */
-const isBeyondLabs = (lack: string): boolean => /cgroup v1|x86-64/.test(lack);
+/** No test installs these, and many who can run hosts do not have them. */
+const isBeyondLabs = (lack: string): boolean => /cgroup v1|x86-64|chromium|pwsh|user namespaces/.test(lack);
 
 function skippedLines(lacks: readonly (string | undefined)[]): string {
   const count = (lack: string) => lacks.filter((other) => other === lack).length;
   const lines = [...new Set(lacks)].flatMap((lack) => (lack ? `  ${count(lack)} because ${lack}` : []));
   return [`${lacks.length} skipped`, ...lines].join('\n');
+}
+
+function realNodesLine(modules: readonly TestModule[]): string {
+  const hasRun = (test: TestCase) => ['passed', 'failed'].includes(test.result().state);
+  const ran = modules.filter((module) => [...module.children.allTests()].some(hasRun));
+  const reason = labUnavailable();
+  if (!reason && ran.some(({ project }) => ['hosts', 'upgrade'].includes(project.name))) return 'tests ran on hosts';
+  const why = reason ? `; for hosts with SSH, this machine ${reason}` : '';
+  const demo = ran.find(({ relativeModuleId }) => relativeModuleId === 'test/demo/story.test.ts');
+  if (demo === undefined) return `none ran${why}`;
+  return `${demo.ok() ? 'three brokers ran the demo' : 'the demo failed'}${why}`;
 }
 
 /** For a whole tier, `.ci/run` or `test/run.mjs` gives the start time, in seconds since 1970. */

@@ -1,4 +1,5 @@
-import { describe } from 'vitest';
+import { describe, type TestContext } from 'vitest';
+import { lacks } from './programs.mjs';
 
 /** Adds to a title what the machine lacks, such as `has no openssl`. The last lines of the report count these reasons. */
 export const titled = (title: string, lack: string | undefined): string =>
@@ -10,3 +11,9 @@ export function describeUnless(lack: string | undefined, title: string, tests: (
 }
 
 export const noRoot = process.getuid?.() === 0 ? undefined : 'needs root';
+
+/** Skips the running test, with the reason, if one of these programs is missing. */
+export function skipWithout({ skip }: Pick<TestContext, 'skip'>, ...programs: readonly string[]): void {
+  const lack = lacks(...programs);
+  if (lack) skip(`this machine ${lack}`);
+}

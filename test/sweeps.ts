@@ -1,9 +1,10 @@
 // npm run test:sweeps -- [--list] [1/7] [PART-OF-PATH …]. CONTRIBUTING.md ("Sweeps") describes it.
-import { askForTestHosts } from './ask-for-hosts.js';
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { askForTestHosts } from './ask-for-hosts.js';
 import { allSweeps, selectSweeps } from './sweep-files.js';
 import { currentCommit, noteFailedRun, passedFiles } from './test-journal.js';
 

@@ -2,8 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks } from '../programs.mjs';
 
-/** A certificate authority for one test file, in its own directory. */
+const hasOpenssl = !lacks('openssl');
+
+/**
+ * A certificate authority for one test file, in its own directory. Without openssl it makes no files, so that the test
+ * file still loads and can skip its tests.
+ */
 export class Authority {
   readonly #directory = mkdtempSync(join(tmpdir(), 'rabbitctl-certificates-'));
   readonly ca = this.file('ca.pem');
@@ -23,11 +29,15 @@ export class Authority {
       `x509 -req -in ${name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial -days ${days} -extfile ${name}.ext -out ${name}.pem`,
     );
     const [certFile, keyFile] = [this.file(`${name}.pem`), this.file(`${name}.key`)];
-    return { certFile, keyFile, cert: readFileSync(certFile), key: readFileSync(keyFile) };
+    return { certFile, keyFile, cert: this.read(`${name}.pem`), key: this.read(`${name}.key`) };
   }
 
   file(name: string): string {
     return join(this.#directory, name);
+  }
+
+  read(name: string): Buffer {
+    return hasOpenssl ? readFileSync(this.file(name)) : Buffer.alloc(0);
   }
 
   remove(): void {
@@ -35,7 +45,7 @@ export class Authority {
   }
 
   #openssl(words: string, ...more: string[]): void {
-    execFileSync('openssl', [...words.split(' '), ...more], { cwd: this.#directory, stdio: 'pipe' });
+    if (hasOpenssl) execFileSync('openssl', [...words.split(' '), ...more], { cwd: this.#directory, stdio: 'pipe' });
   }
 }
 

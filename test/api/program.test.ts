@@ -1,4 +1,5 @@
 // Every route of HTTP through the built program. With RABBITCTL_BIN these tests run undici on bun's sockets and TLS.
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -9,18 +10,21 @@ import { text } from 'node:stream/consumers';
 import { createServer as createTlsServer } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { stringify } from 'smol-toml';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { programArgv } from '../program.js';
+import { skipWithout } from '../skipping.js';
 import { noSshd, Scratch } from '../ssh/sshd.js';
 import { outlastsTest } from '../time-limits.js';
 import { Authority } from './certificates.js';
 import { proxy } from './proxy-server.js';
 import { bodyOf, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.js';
 
+beforeEach((context) => skipWithout(context, 'openssl'));
+
 const authority = new Authority();
 const server = authority.issue('mq1', 'DNS:mq1.internal');
 const client = authority.issue('client', '');
-const mutualTls = { ...server, ca: readFileSync(authority.ca), requestCert: true };
+const mutualTls = { ...server, ca: authority.read('ca.pem'), requestCert: true };
 const trusted = { ca: authority.ca, server_name: 'mq1.internal' };
 const identified = { ...trusted, cert: client.certFile, key: client.keyFile };
 

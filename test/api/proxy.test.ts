@@ -1,7 +1,9 @@
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { parseProxy } from '../../src/api/proxy.js';
 import { run } from '../cli/world.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { Authority } from './certificates.js';
 import { proxy } from './proxy-server.js';
 import { api, failure, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.js';
@@ -10,7 +12,7 @@ const authority = new Authority();
 const good = authority.issue('good', 'DNS:mq1.internal');
 afterAll(() => authority.remove());
 
-describe('through a proxy', () => {
+describeUnless(lacks('openssl'), 'through a proxy', () => {
   test('opens a tunnel for TLS and verifies the node itself', async () => {
     const node = await serveSecurely(good, (_request, response) => json(response, { node: 'mq1' }));
     const { url, seen, stop } = await proxy();

@@ -1,6 +1,8 @@
 import type { readFile } from 'node:fs/promises';
-import { afterAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { path } from '../../src/api/management-api.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { outlastsTest } from '../time-limits.js';
 import { Authority } from './certificates.js';
 import { api, failure, serveRaw } from './servers.js';
@@ -19,7 +21,7 @@ vi.mock('node:fs/promises', async (original) => {
 const authority = new Authority();
 afterAll(() => authority.remove());
 
-describe('while PEM files are read', () => {
+describeUnless(lacks('openssl'), 'while PEM files are read', () => {
   const ask = (settings: { readonly url: string; readonly [setting: string]: unknown }) =>
     failure(api({ ca: authority.ca, connectDeadline: outlastsTest, ...settings }).request('GET', path`overview`));
 

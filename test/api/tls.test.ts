@@ -1,9 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { ConfigError } from '../../src/errors.js';
+import { lacks } from '../programs.mjs';
 import { savedForms } from '../saved-text.js';
+import { describeUnless } from '../skipping.js';
 import { Authority } from './certificates.js';
 import { api, failure, json, serve, serveRaw, serveSecurely } from './servers.js';
 import { Tunnel } from './tunnel.js';
@@ -16,7 +18,7 @@ afterAll(() => {
   stranger.remove();
 });
 
-describe('TLS', () => {
+describeUnless(lacks('openssl'), 'TLS', () => {
   const ask = async (settings: { url: string; [setting: string]: unknown }) =>
     api(settings).request('GET', path`overview`);
 

@@ -1,8 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PassThrough } from 'node:stream';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { path } from '../../src/api/management-api.js';
 import { NotPermitted } from '../../src/errors.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { outlastsTest } from '../time-limits.js';
 import { Authority } from './certificates.js';
 import { api, bodyOf, failure, json, serve, serveRaw, serveSecurely } from './servers.js';
@@ -12,7 +14,7 @@ const authority = new Authority();
 const certificate = authority.issue('mq1', 'DNS:mq1');
 afterAll(() => authority.remove());
 
-describe('the tunnel', () => {
+describeUnless(lacks('openssl'), 'the tunnel', () => {
   test('carries plain HTTP, with one connection for sequential requests', async () => {
     const { port } = await serve(async (request, response) => {
       json(response, { host: request.headers.host, length: (await bodyOf(request)).length });

@@ -6,6 +6,7 @@ import { Args, Flags, Parser } from '@oclif/core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../src/cli/oclif-config.js';
 import { programArgv } from '../program.js';
+import { titled } from '../skipping.js';
 import { sourceConfig } from '../sources.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';
@@ -75,12 +76,15 @@ describe('the built program', () => {
   const asUnknownUser = ['--user', '--map-user=54321', '--map-group=54321'];
   const canUnshare = spawnSync('unshare', [...asUnknownUser, 'true']).status === 0;
 
-  it.runIf(canUnshare)('runs without HOME, SHELL and an entry in /etc/passwd', async () => {
-    const { url } = await broker({ 'GET users': [{ name: 'ann', tags: [] }] });
-    const program = programArgv(['--url', url, '--api-only', 'list_users'], tool);
-    const ran = await ended(start('unshare', [...asUnknownUser, 'env', '-i', ...program]));
-    expect(ran).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('ann') });
-  });
+  it.runIf(canUnshare)(
+    titled('runs without HOME, SHELL and an entry in /etc/passwd', canUnshare ? undefined : 'has no user namespaces'),
+    async () => {
+      const { url } = await broker({ 'GET users': [{ name: 'ann', tags: [] }] });
+      const program = programArgv(['--url', url, '--api-only', 'list_users'], tool);
+      const ran = await ended(start('unshare', [...asUnknownUser, 'env', '-i', ...program]));
+      expect(ran).toMatchObject({ code: 0, stderr: '', stdout: expect.stringContaining('ann') });
+    },
+  );
 
   it('ignores the package.json files around it', async () => {
     const foreign = { name: 'other', version: '9.9.9', engines: { node: '<1' }, oclif: { bin: 'other' } };

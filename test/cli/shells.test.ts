@@ -8,6 +8,8 @@ import { json, serve } from '../api/servers.js';
 import { tryRun } from '../lab/child-process.js';
 import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
+import { lacks } from '../programs.mjs';
+import { skipWithout, titled } from '../skipping.js';
 import { builtTool } from './built-tool.js';
 
 // Tests TAB in real shells. A stub program prints each argument of the completed line in brackets.
@@ -127,22 +129,21 @@ describe.each([
   ['zsh', 'zsh -i'],
   ['fish', 'fish -i'],
 ])('%s', (name, command) => {
-  it.skipIf(!name.startsWith('bash') && labUnavailable() !== undefined)(
-    'TAB completes commands, options, values, names, files',
-    async () => {
-      const shell = new TypedShell(command);
-      await shell.type('', 'ready$ ');
-      for (const [keys, completed, ran] of typed) {
-        // fish draws its line in pieces, so only the command that runs is checked.
-        await shell.type(keys, name === 'fish' ? '' : completed);
-        await shell.type('\r', ran);
-      }
-      expect(await shell.leave()).not.toContain('no completion specification');
-    },
-  );
+  const lack = name.startsWith('bash') ? lacks('script') : labUnavailable();
+  it.skipIf(lack)(titled('TAB completes commands, options, values, names, files', lack), async () => {
+    const shell = new TypedShell(command);
+    await shell.type('', 'ready$ ');
+    for (const [keys, completed, ran] of typed) {
+      // fish draws its line in pieces, so only the command that runs is checked.
+      await shell.type(keys, name === 'fish' ? '' : completed);
+      await shell.type('\r', ran);
+    }
+    expect(await shell.leave()).not.toContain('no completion specification');
+  });
 });
 
-it('a slow cluster does not block the prompt, and the next TAB offers its names', async () => {
+it('a slow cluster does not block the prompt, and the next TAB offers its names', async (context) => {
+  skipWithout(context, 'ps');
   const server = await serve(async (_, response) => {
     await sleep(700);
     json(response, [{ name: 'rabbit@late' }]);

@@ -6,6 +6,7 @@ import { NoTokenNow } from '../../src/api/errors.js';
 import type { Tokens } from '../../src/config/secrets.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
 import { Authority } from '../api/certificates.js';
+import { skipWithout } from '../skipping.js';
 import { given, refusing } from './authorization-server.js';
 import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.js';
 
@@ -151,9 +152,10 @@ describe('client credentials', () => {
     expect((await failing(run().tokens.fetch(issued(`${described.url}/realms/mq`)))).message).toMatch(/HTTP 404$/);
   });
 
-  it.each(['client_credentials', 'device_code'] as const)(
+  it.for(['client_credentials', 'device_code'] as const)(
     'are not sent without TLS if the issuer uses TLS, unless a setting allows it (%s)',
-    async (flow) => {
+    async (flow, context) => {
+      skipWithout(context, 'openssl');
       const authority = new Authority();
       try {
         const plain = await server({ '/t': [given('acc3ss-one')], '/d': [refusing('invalid_client')] });

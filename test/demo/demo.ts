@@ -1,13 +1,13 @@
-import { askForHosts } from '../lab/consent.js';
-import { repackUnavailable } from '../lab/repacked.js';
 import { parseArgs } from 'node:util';
+import { askForHosts } from '../lab/consent.js';
 import { labPackages, labUnavailable } from '../lab/debian-packages.js';
+import { repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr, stopwatch } from '../lab/report.js';
+import { brokerSource, whatToInstall } from '../programs.mjs';
 import type { DemoCluster } from './demo-cluster.js';
 import { startHosts } from './hosts.js';
 import { condaInstallation, installationOf, unpackedInstallation } from './installations.js';
 import { startOwnBrokers } from './own-brokers.js';
-import { brokerSource, whatToInstall } from '../programs.mjs';
 import { tellStory } from './story.js';
 
 try {

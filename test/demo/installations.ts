@@ -1,10 +1,10 @@
-import { makeOnce } from '../lab/cache.js';
-import { unpackBroker } from './unpack-broker.js';
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { makeOnce } from '../lab/cache.js';
 import { run } from '../lab/child-process.js';
 import { reportToStderr } from '../lab/report.js';
+import { unpackBroker } from './unpack-broker.js';
 
 /** A RabbitMQ that the user may run. */
 export interface Installation {

@@ -19,7 +19,8 @@ export async function askForHosts(packages: readonly string[]): Promise<void> {
   } else if (installSetting() === undefined && process.stdin.isTTY) {
     reportToStderr(`Hosts with SSH and apt need these Debian packages: ${added.join(' ')}`);
     reportToStderr(`They stay installed, and 500 MB or more stay in ${labRoot}.`);
-    if (!(await agrees('Install them? With "no", plain brokers run instead. [y/N] '))) process.env.RABBITCTL_INSTALL = 'no';
+    if (!(await agrees('Install them? With "no", plain brokers run instead. [y/N] ')))
+      process.env.RABBITCTL_INSTALL = 'no';
   }
 }
 

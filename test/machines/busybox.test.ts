@@ -1,15 +1,17 @@
 // The Alpine image has BusyBox. With it, and with any program that fails, a script gives GNU's answer or fails loudly.
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.js';
 import { parseDataContents } from '../../src/operations/repair-node/node-data.js';
 import { script } from '../../src/ssh/script.js';
 import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
+import { describeUnless } from '../skipping.js';
 
 const node = 'rabbit@mq1';
 const data = `home/mnesia/${node}`;
@@ -20,7 +22,7 @@ const places = withBrokerPaths(node) + backup('data-places');
 const configuration = backup('list-configuration');
 const stopped = script('checks/survey/scripts/stopped-machine.sh');
 
-describe.skipIf(labUnavailable() !== undefined)('the scripts for the nodes', () => {
+describeUnless(labUnavailable(), 'the scripts for the nodes', () => {
   let top = '';
   let place = '';
   const shell = (text: string) => execFileSync('sh', ['-ec', text], { cwd: place, encoding: 'utf8' });

@@ -6,6 +6,7 @@ import { exitCodes } from '../../src/cli/help/topics.js';
 import { tryRun } from '../lab/child-process.js';
 import { installMissing, labPackages, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
+import { skipWithout } from '../skipping.js';
 import { table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
 import { manPages } from './man-pages.js';
@@ -21,7 +22,8 @@ it('there is a page for each command, and a main page', () => {
   expect(pages.get('rabbitctl-plugins-list.1')).toContain('.SH SYNOPSIS\nrabbitctl plugins list ');
 });
 
-it.skipIf(labUnavailable() !== undefined)('mandoc and groff report no problems', async () => {
+it('mandoc and groff report no problems', async (context) => {
+  skipWithout(context, 'mandoc', 'groff');
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-man-'));
   const files = [...pages].map(([name, roff]) => {
     writeFileSync(join(place, name), roff);

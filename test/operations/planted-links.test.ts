@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Member } from '../../src/cluster/runs/member.js';
 import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.js';
 import { restoreFiles } from '../../src/runs/backup-files/configuration.js';
@@ -10,12 +10,13 @@ import { appendScript } from '../../src/runs/backup-files/node-data-scripts.js';
 import type { NodeContext } from '../../src/runs/engine/node-turn.js';
 import { copyCookie } from '../../src/runs/membership/join-steps.js';
 import { createDataCopy } from '../../src/runs/steps/data-copy.js';
+import { describeUnless, noRoot } from '../skipping.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
 /**
  * A user who can write to the broker's directories must gain nothing from root's actions there. These tests need root.
  */
-describe.skipIf(process.getuid?.() !== 0)('symlinks that the rabbitmq user planted where rabbitctl writes', () => {
+describeUnless(noRoot, 'symlinks that the rabbitmq user planted where rabbitctl writes', () => {
   let [place, home, settings, victim] = ['', '', '', ''];
   let machine: BrokerHome;
   let member: Member;

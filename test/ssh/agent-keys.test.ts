@@ -2,14 +2,15 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { Interrupted } from '../../src/errors.js';
 import { listAgentKeys } from '../../src/ssh/agent-keys.js';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { describeUnless } from '../skipping.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`an agent${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'an agent', () => {
   let scratch: Scratch;
   let sshd: Sshd;
   let agent: ChildProcess;

@@ -1,8 +1,9 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { describeUnless } from '../skipping.js';
 import { me, noSshd, Scratch } from './sshd.js';
 
-describe.skipIf(noSshd)(`compression at a real sshd${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'compression at a real sshd', () => {
   let scratch: Scratch;
   beforeAll(async () => {
     scratch = await Scratch.create();

@@ -1,9 +1,11 @@
 import type ssh2 from 'ssh2';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { outlastsTest } from '../time-limits.js';
 import { cut, OwnServers, relay } from './own-servers.js';
 
-describe('a connection lost after the exit code', () => {
+describeUnless(lacks('ssh-keygen'), 'a connection lost after the exit code', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
@@ -51,7 +53,7 @@ describe('a connection lost after the exit code', () => {
   });
 });
 
-describe('a connection over a ProxyCommand', () => {
+describeUnless(lacks('ssh-keygen'), 'a connection over a ProxyCommand', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();

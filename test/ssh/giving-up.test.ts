@@ -12,11 +12,13 @@ import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { openTcp } from '../../src/ssh/route.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { outlastsTest } from '../time-limits.js';
 import { begin } from './begin.js';
 import { eventually, processesWith } from './sshd.js';
 
-describe('an aborted login', () => {
+describeUnless(lacks('ssh-keygen', 'ps'), 'an aborted login', () => {
   let directory: string;
   let key: string;
   const servers: (ssh2.Server | TcpServer)[] = [];

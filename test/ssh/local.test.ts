@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
 import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
 import { localHost } from '../../src/ssh/local.js';
+import { skipWithout } from '../skipping.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, processesWith } from './sshd.js';
 
@@ -49,7 +50,8 @@ describe.each([
     expect({ seen, stdout: output.stdout }).toEqual({ seen: 'a\nb\n', stdout: '' });
   });
 
-  it('ends the whole process group when aborted and at the deadline', async () => {
+  it('ends the whole process group when aborted and at the deadline', async (context) => {
+    skipWithout(context, 'ps');
     const abort = new AbortController();
     const running = host.run(['sh', '-c', `sleep ${seconds}.1 & sleep ${seconds}.1`], { signal: abort.signal });
     expect(await eventually(() => processesWith(`sleep ${seconds}.1`).length >= 2)).toBe(true);
@@ -76,7 +78,8 @@ describe('this machine', () => {
     await expect(localHost().run(['echo', 'x'.repeat(200_000)])).rejects.toThrow(DataError);
   });
 
-  it('lets a program on the terminal handle Ctrl-C itself, and forwards TERM', async () => {
+  it('lets a program on the terminal handle Ctrl-C itself, and forwards TERM', async (context) => {
+    skipWithout(context, 'ps');
     const abort = new AbortController();
     const script = 'trap "exit 42" TERM; for _ in 1 2 3 4 5 6; do sleep 0.1; done; exit 3';
     const running = localHost().run(['sh', '-c', script], { terminal: true, signal: abort.signal });
@@ -131,7 +134,8 @@ describe('a container', () => {
   });
 });
 
-it('distinguishes a hanging engine from a slow command', async () => {
+it('distinguishes a hanging engine from a slow command', async (context) => {
+  skipWithout(context, 'ps');
   const stuck = prefixedHost(localHost(), ['sh', '-c', 'sleep 4716', 'exec', '-i', 'mq1']);
   await expect(stuck.run(['true'], { deadline: 700 })).rejects.toMatchObject({
     name: 'TimedOut',

@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loginMethods } from '../../src/ssh/login.js';
 import { parseOptions } from '../../src/ssh/ssh-config.js';
+import { describeUnless } from '../skipping.js';
 import { sayHello } from './hello.js';
 import { me, noSshd, Scratch } from './sshd.js';
 
@@ -18,7 +19,7 @@ describe('login methods', () => {
   });
 });
 
-describe.skipIf(noSshd)(`a real sshd that allows few attempts${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'a real sshd that allows few attempts', () => {
   let scratch: Scratch;
   let strangers: string[];
   beforeAll(async () => {

@@ -1,8 +1,10 @@
 import type ssh2 from 'ssh2';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { done, OwnServers } from './own-servers.js';
 
-describe('server prompts', () => {
+describeUnless(lacks('ssh-keygen'), 'server prompts', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();

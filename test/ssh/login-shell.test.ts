@@ -8,6 +8,7 @@ import { localHost } from '../../src/ssh/local.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { describeUnless } from '../skipping.js';
 import { eventually, me, noSshd, processesWith, Scratch } from './sshd.js';
 
 /** Runs its arguments and prints text before and after, like a wrapper around `docker exec`. */
@@ -20,7 +21,7 @@ const talkative = [
 /** The same wrapper as sshd's ForceCommand, which wraps every command of a login. */
 const forced = `ForceCommand echo Welcome; echo Welcome >&2; (eval "$SSH_ORIGINAL_COMMAND"); code=$?; echo Bye; echo Bye >&2; exit $code`;
 
-describe.skipIf(noSshd)(`only the command’s own output${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'only the command’s own output', () => {
   let scratch: Scratch;
   const debug: string[] = [];
   const hosts = new Map<string, Host>();

@@ -7,10 +7,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigError, Unavailable } from '../../src/errors.js';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { describeUnless } from '../skipping.js';
 import { sayHello } from './hello.js';
 import { eventually, freePort, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`logging in to a real sshd${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'logging in to a real sshd', () => {
   let scratch: Scratch;
   let sshd: Sshd;
   let inner: Sshd;

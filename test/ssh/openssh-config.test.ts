@@ -2,14 +2,15 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { sshOptions } from '../../src/ssh/openssh-cli.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
+import { describeUnless } from '../skipping.js';
 import { me, noSshd, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`ssh_config options for interactive sessions${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'ssh_config options for interactive sessions', () => {
   let scratch: Scratch;
   let sshd: Sshd;
   /** A tunnel target. Its port is therefore in use. */

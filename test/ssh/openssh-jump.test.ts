@@ -4,9 +4,10 @@ import { Interrupted, Unavailable } from '../../src/errors.js';
 import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
+import { describeUnless } from '../skipping.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`the system’s ssh over jump hosts${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'the system’s ssh over jump hosts', () => {
   let scratch: Scratch;
   let target: Sshd;
   let bastion: Sshd;

@@ -4,16 +4,17 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
 import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { describeUnless } from '../skipping.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`the system’s ssh as a host${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'the system’s ssh as a host', () => {
   let scratch: Scratch;
   let sshd: Sshd;
   let config: string;

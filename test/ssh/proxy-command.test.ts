@@ -1,9 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { done, OwnServers, relay } from './own-servers.js';
 
-describe('the stderr of a ProxyCommand', () => {
+describeUnless(lacks('ssh-keygen'), 'the stderr of a ProxyCommand', () => {
   let servers: OwnServers;
   let signedIn: string;
   beforeAll(async () => {

@@ -6,10 +6,11 @@ import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.
 import type { Host } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { sudoRelay } from '../../src/ssh/sudo/functions.js';
+import { describeUnless } from '../skipping.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`commands over a real sshd${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'commands over a real sshd', () => {
   let scratch: Scratch;
   let sshd: Sshd;
   let config: string;

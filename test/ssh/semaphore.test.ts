@@ -9,6 +9,8 @@ import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { begin } from './begin.js';
 
 /** Twenty processes start slowly on a busy machine. */
@@ -29,7 +31,7 @@ interface Busy {
   release: () => void;
 }
 
-describe('concurrency slots', () => {
+describeUnless(lacks('ssh-keygen'), 'concurrency slots', () => {
   let directory: string;
   let hostKey: string;
   const servers: ssh2.Server[] = [];

@@ -1,8 +1,10 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Interrupted } from '../../src/errors.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { done, OwnServers } from './own-servers.js';
 
-describe('hosts that share an encrypted key', () => {
+describeUnless(lacks('ssh-keygen'), 'hosts that share an encrypted key', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();

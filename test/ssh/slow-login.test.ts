@@ -2,7 +2,9 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type ssh2 from 'ssh2';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { sayHello } from './hello.js';
 import { cut, done, OwnServers } from './own-servers.js';
 import { eventually, noSshd, processesWith, Scratch } from './sshd.js';
@@ -11,7 +13,7 @@ import { eventually, noSshd, processesWith, Scratch } from './sshd.js';
 const connectDeadline = 2500;
 const longer = 4000;
 
-describe('a login that outlasts ConnectTimeout', () => {
+describeUnless(lacks('ssh-keygen'), 'a login that outlasts ConnectTimeout', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
@@ -43,7 +45,7 @@ describe('a login that outlasts ConnectTimeout', () => {
   });
 });
 
-describe.skipIf(noSshd)(`an agent that asks for each use of a key${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'an agent that asks for each use of a key', () => {
   let scratch: Scratch;
   let agent: ChildProcess;
   beforeAll(async () => {

@@ -5,9 +5,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh, openHost } from '../../src/ssh/ssh-host.js';
+import { describeUnless } from '../skipping.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
-describe.skipIf(noSshd)(`the system’s ssh${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'the system’s ssh', () => {
   let scratch: Scratch;
   let sshd: Sshd;
   let agent: ChildProcess;

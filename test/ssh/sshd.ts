@@ -1,14 +1,15 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
+import { lacks } from '../programs.mjs';
 
 const program = '/usr/sbin/sshd';
 
 /** The reason to skip the tests that need a real sshd, if it is not installed. */
-export const noSshd = existsSync(program) ? undefined : `${program} is not installed`;
+export const noSshd = existsSync(program) ? lacks('ssh-keygen', 'ps') : 'has no sshd';
 
 export const me = userInfo().username;
 
@@ -60,6 +61,7 @@ export class Scratch {
       'KbdInteractiveAuthentication no',
       'PermitRootLogin yes',
       'MaxStartups 100',
+      ...withoutPenalties(),
       // Under sshd, Debian's bash reads the account's .bashrc, which may print text or block.
       `SetEnv HOME=${directory}`,
     ];
@@ -97,6 +99,12 @@ export class Scratch {
     await Promise.all(this.#running.map((sshd) => sshd.stop()));
     await rm(this.directory, { recursive: true, force: true });
   }
+}
+
+/** Since 9.8, sshd blocks an address after a few failed logins. Earlier versions refuse the option. */
+function withoutPenalties(): readonly string[] {
+  const { stdout } = spawnSync(program, ['-G', '-f', '/dev/null'], { encoding: 'utf8' });
+  return /^persourcepenalties /im.test(stdout) ? ['PerSourcePenalties no'] : [];
 }
 
 export class Sshd {

@@ -1,13 +1,15 @@
 import type { Socket } from 'node:net';
 import type ssh2 from 'ssh2';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TimedOut } from '../../src/errors.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { begin } from './begin.js';
 import { done, OwnServers } from './own-servers.js';
 
 const gigabyte = 1024 * 1024 * 1024;
 
-describe('a server', () => {
+describeUnless(lacks('ssh-keygen'), 'a server', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();

@@ -1,10 +1,12 @@
 import type ssh2 from 'ssh2';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 import { done, OwnServers } from './own-servers.js';
 import { me, noSshd, Scratch } from './sshd.js';
 
-describe('a login in two steps', () => {
+describeUnless(lacks('ssh-keygen'), 'a login in two steps', () => {
   let servers: OwnServers;
   beforeAll(async () => {
     servers = await OwnServers.create();
@@ -54,7 +56,7 @@ describe('a login in two steps', () => {
   });
 });
 
-describe.skipIf(noSshd)(`a login in two steps at a real sshd${noSshd ? `: skipped, ${noSshd}` : ''}`, () => {
+describeUnless(noSshd, 'a login in two steps at a real sshd', () => {
   let scratch: Scratch;
   beforeAll(async () => {
     scratch = await Scratch.create();

@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { changedJsonHint, unescapedWords, windowsLine } from '../../src/system/windows-words.js';
 import { commandToWrite } from '../../src/text/advice.js';
+import { lacks } from '../programs.mjs';
 import { seeded } from '../properties.js';
+import { titled } from '../skipping.js';
 
 /** Has no `*`, which PowerShell expands on Linux only. */
 const awkward = [
@@ -55,8 +57,8 @@ test('any words come back from a line that has no character which a shell reads 
   fc.assert(property, seeded(300));
 });
 
-test.skipIf(spawnSync('pwsh', ['--version']).error)(
-  'PowerShell passes the words on, and writes a setting',
+test.skipIf(lacks('pwsh'))(
+  titled('PowerShell passes the words on, and writes a setting', lacks('pwsh')),
   () => {
     const place = mkdtempSync(join(tmpdir(), 'rabbitctl-pwsh-'));
     writeFileSync(join(place, 'print.js'), 'console.log(JSON.stringify(process.argv.slice(2)))');

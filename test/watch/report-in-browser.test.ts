@@ -8,7 +8,7 @@ import { ReportWriter } from '../../src/watch/report-writer.js';
 import { nodeRecord, record } from './records.js';
 
 const chromium = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
-const title = chromium === undefined ? ': skipped, there is no Chromium here (apt-get install chromium)' : '';
+const title = chromium === undefined ? ': skipped, this machine has no chromium' : '';
 
 test.skipIf(chromium === undefined)(
   `a browser shows the page in light and dark mode without errors${title}`,

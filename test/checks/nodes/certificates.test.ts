@@ -3,11 +3,14 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { createServer, type TlsOptions } from 'node:tls';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
 import { checkCertificates } from '../../../src/checks/nodes/certificates.js';
 import { Authority } from '../../api/certificates.js';
+import { skipWithout } from '../../skipping.js';
 import { failed, nodeOf, notFound, usualLimits } from '../clusters.js';
+
+beforeEach((context) => skipWithout(context, 'openssl'));
 
 const authority = new Authority();
 afterAll(() => authority.remove());

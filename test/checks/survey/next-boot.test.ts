@@ -1,14 +1,15 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nextBootFiles, readSettingsOnNode, withFile } from '../../../src/checks/survey/next-boot.js';
 import { type MemberSurvey, needsMajority, type Survey } from '../../../src/checks/survey/survey.js';
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import { permitOf, settingsOf } from '../../../src/versions/config-settings.js';
 import { BrokerHome } from '../../operations/broker-home.js';
+import { describeUnless, noRoot } from '../../skipping.js';
 
-describe.skipIf(process.getuid?.() !== 0)('the files of the next boot', () => {
+describeUnless(noRoot, 'the files of the next boot', () => {
   let machine: BrokerHome;
   let member: Member;
   const put = (name: string, text = '') => {

@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/async/clock.js';
 import type { Override } from '../../../src/cluster/runs/run-options.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { Stopwatch } from '../../../src/runs/engine/open-engine.js';
 import { createDataCopy } from '../../../src/runs/steps/data-copy.js';
 import { BrokerHome } from '../../operations/broker-home.js';
+import { describeUnless, noRoot } from '../../skipping.js';
 
 /** 1000 kB of data on a disk that reports the given free space. */
 async function keep(free: number, limit: number, overrides: readonly Override[] = []): Promise<boolean> {
@@ -27,7 +28,7 @@ async function keep(free: number, limit: number, overrides: readonly Override[] 
   }
 }
 
-describe.skipIf(process.getuid?.() !== 0)('the copy of a node’s data', () => {
+describeUnless(noRoot, 'the copy of a node’s data', () => {
   test('is made if enough space remains', async () => {
     expect(await keep(1600, 500)).toBe(true);
   });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
@@ -12,10 +12,11 @@ import {
   restoreDataLines,
 } from '../../../src/runs/steps/data-copy.js';
 import { BrokerHome, nobody } from '../../operations/broker-home.js';
+import { describeUnless, noRoot } from '../../skipping.js';
 
 const name = 'rabbit@mq1';
 
-describe.skipIf(process.getuid?.() !== 0)('a moved data directory', () => {
+describeUnless(noRoot, 'a moved data directory', () => {
   let machine: BrokerHome;
   let member: Member;
   const shell = (text: string) => execFileSync('sh', ['-ec', text], { cwd: machine.place, encoding: 'utf8' });
