@@ -10,6 +10,7 @@ import { api } from '../api/servers.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
+import { recorded } from '../parity/recorded.js';
 import { runsTier } from '../tiers.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
 import { type Case, keyCases, linkCases, objectOf, ruleCases } from './definition-cases.js';
@@ -53,12 +54,14 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     for (const [number, row] of cases.entries()) {
       const body = { [row[0]]: [objectOf(row, vhost, `${vhost}-${prefix}${number}`)] };
       const { objects } = parseDefinitions(JSON.stringify(body), 'case');
-      const { refused, skipped } = findObstacles(await fetchImportTarget(client, objects), objects, broker);
+      const { refused, skipped, uncertain } = findObstacles(await fetchImportTarget(client, objects), objects, broker);
       const predicted = refused.length > 0 ? 'refused' : skipped.length > 0 ? 'skipped' : 'imported';
       const actual = await http('POST', 'definitions', body).then(
         async () => (objects.indexIn(await fetchImportTarget(client, objects), 0) === -1 ? 'skipped' : 'imported'),
         (error: Error) => `refused: ${error.message}`,
       );
+      // rabbitctl does not predict which names a later patch knows.
+      if (version !== recorded(lab().suite).version && predicted === 'imported' && uncertain.length > 0) continue;
       if (!actual.startsWith(predicted)) wrong.push(`${JSON.stringify(row)}: not ${predicted}, but ${actual}`);
     }
     return wrong;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type BaseSystem, baseSystem, machineMirror } from './base-system.js';
 import { makeOnce, packagesIn } from './cache.js';
 import { run } from './child-process.js';
-import { installMissing, labPackages } from './debian-packages.js';
+import { installMissing, labPackages, labUnavailable } from './debian-packages.js';
 import { debianRelease, isRepacked, repackedPackages } from './repacked.js';
 import { type Report, reportToStderr } from './report.js';
 
@@ -55,6 +55,16 @@ export function packagesOf(suite: string, later: string, report: Report = report
   return cachedPackages(suite, later, report, (base, directory) =>
     download(base, later, ['rabbitmq-server'], directory),
   );
+}
+
+/** The RabbitMQ that `packagesOf('trixie', 'forky')` has today. Without hosts it is only the series, for titles. */
+export async function forkyVersion(): Promise<string> {
+  if (labUnavailable()) return '4.3';
+  await installMissing(labPackages.hosts, reportToStderr);
+  const files = await packagesOf('trixie', 'forky');
+  const version = /\/rabbitmq-server_(\d+\.\d+\.\d+)/.exec(files.join())?.[1];
+  if (!version) throw new Error('the packages of forky include no rabbitmq-server');
+  return version;
 }
 
 /** Returns dnf and the tools that build RPMs, with their dependencies. */

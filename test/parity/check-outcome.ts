@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
+import { compareVersions, seriesOf } from '../../src/versions/capabilities.js';
 import type { Outcome } from './bench.js';
 import { type Difference, differences } from './differences.js';
 import { differsByJoinedLists } from './joined-lists.js';
@@ -77,9 +77,12 @@ function needsLogin({ argv }: Row, stderr: string): boolean {
 
 function differenceOf(row: Row, version: string, { tool, ours }: Outcome): Difference | undefined {
   const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
+  // Another patch of a listed version may have mended the difference.
+  const differs = tool.printed !== ours.printed || tool.effect !== ours.effect;
+  const applies = (listed: string) => listed === version || (differs && seriesOf(listed) === seriesOf(version));
   return differences.find(
     ({ rows, versions, crashesOn, explains }) =>
-      versions.includes(version) &&
+      versions.some(applies) &&
       (rows.some((argv) => String(argv) === String(row.argv)) ||
         explains?.(tool.printed, ours.printed) ||
         (onlyToolCrashes && crashesOn !== undefined && String(row.argv).includes(String(crashesOn)))),

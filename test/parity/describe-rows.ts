@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
+import { compareVersions, seriesOf } from '../../src/versions/capabilities.js';
 import { Operator } from '../hosts/operator.js';
 import { outputOf } from '../hosts/states.js';
 import type { Lab } from '../lab/lab.js';
@@ -158,7 +158,9 @@ class SuiteRun {
     return this.#opened.promise.then((opened) => {
       if (opened === undefined) return `finds no ${name} on Debian's mirror`;
       const { version: has, hosts } = opened.lab;
-      if (has !== version) return `gets RabbitMQ ${has} from ${name}, but the recordings are of ${version}`;
+      // Debian's testing moves from patch to patch.
+      if (seriesOf(has) !== seriesOf(version ?? ''))
+        return `gets RabbitMQ ${has} from ${name}, but the recordings are of ${version}`;
       return hosts.length < this.#hosts ? `has fewer than ${this.#hosts} hosts of ${name}` : undefined;
     });
   }
@@ -210,10 +212,10 @@ class SuiteRun {
 
   async checkThroughLink(row: Row): Promise<void> {
     const outcome = await (this.#outcomes.get(row) ?? Promise.reject(new Error('this row was not run')));
-    checkThroughLink(row, this.suite.version ?? '', outcome, this.#options.way === 'links');
+    const opened = await this.#opened.promise;
+    checkThroughLink(row, opened?.lab.version ?? '', outcome, this.#options.way === 'links');
     // Without a login the lab has other users than in the recording, and the node tool gives most answers.
     const own = this.#options.way === 'links' ? this.#known[this.#keys.get(row) ?? '']?.ours : undefined;
-    const opened = await this.#opened.promise;
     if (own !== undefined && opened !== undefined && outcome.ours.printed !== outcome.tool.printed)
       expect(recordedSide(row, opened.lab, outcome.ours)).toBe(own);
   }
