@@ -8,11 +8,13 @@ import { jumpSettings } from '../../src/ssh/route.js';
 import { expandPath, expandTokens, parseOptions, resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh } from '../../src/ssh/ssh-host.js';
 import { attachTerminal } from '../../src/ssh/terminal.js';
+import { lacks } from '../programs.mjs';
+import { describeUnless } from '../skipping.js';
 
 /** OpenSSH expands `~` to this directory and ignores $HOME. */
 const home = userInfo().homedir;
 
-describe('the user’s ssh config', () => {
+describeUnless(lacks('ssh'), 'the user’s ssh config', () => {
   let directory: string;
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'rabbitctl-config-'));
