@@ -70,6 +70,7 @@ export const sweepFiles = [
   'hosts/prometheus-alerts.test.ts',
   'hosts/queue-totals.test.ts',
   'hosts/reverse-proxy.test.ts',
+  'hosts/scripts-faults.test.ts',
   'hosts/second-broker.test.ts',
   'hosts/stored-runs.test.ts',
   'hosts/sudo-pam.test.ts',

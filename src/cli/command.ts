@@ -47,6 +47,8 @@ export interface CommandSpec {
   readonly inEveryTool: boolean;
   /** The command targets `this.node`, with no failover. */
   readonly target?: 'node';
+  /** `run` waits for the target, so it starts even if a silent node is known only by its URL. */
+  readonly awaitsTarget?: boolean;
   /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */
   readonly allNodes: boolean;
   /** Accepts --all-nodes but modifies the node, so without that option the user must name a node. */

@@ -2,7 +2,7 @@ import { mapBatches } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
 import { toolNotice } from '../cluster/tool-notice.js';
-import { CliError, TimedOut } from '../errors.js';
+import { CliError, TimedOut, Unavailable } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import type { Banner, CommandInstance } from './command.js';
@@ -69,7 +69,11 @@ export class Run {
 
   async #onTarget(): Promise<number> {
     const { command, input, cluster, name } = this.#invocation;
-    const node = command.target === 'node' ? await cluster.target() : undefined;
+    const unnamed = (error: unknown) => {
+      if (command.awaitsTarget && error instanceof Unavailable) return cluster.nodes[0];
+      throw error;
+    };
+    const node = command.target === 'node' ? await cluster.target().catch(unnamed) : undefined;
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);

@@ -72,8 +72,8 @@ export class BrokerNode implements Node {
   }
 
   get name(): string {
-    // With --retry, HTTP may come back during the attempt in which the name was guessed.
-    const corrected = this.#guessedIn !== undefined && this.#shared.retry ? this.api.answeringNode : undefined;
+    // HTTP may come back after the name was guessed.
+    const corrected = this.#guessedIn === undefined ? undefined : this.api.answeringNode;
     return corrected ?? this.#name ?? this.address.url;
   }
 

@@ -153,11 +153,16 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 
   #quorumRefusal(): DataError {
-    const list = commandToType('list_queues', ['name', 'messages', 'consumers'], { vhost: this.flags.vhost });
+    const { vhost, 'if-empty': empty, 'if-unused': ifUnused } = this.flags;
+    const wait = commandToType('await-queue', [this.args.queue_name ?? ''], {
+      vhost,
+      empty,
+      ...(ifUnused && { consumers: '0' }),
+    });
     return new DataError(
       `queue "${this.args.queue_name}" was not deleted: quorum queues do not support ${this.#conditions}`,
       {
-        hint: `Stop its clients, check its counts, and then omit ${this.#conditions}. To see the counts: ${list}`,
+        hint: `Stop its ${ifUnused ? 'clients' : 'publishers'}, wait for the queue, and then omit ${this.#conditions}. To wait: ${wait}`,
         exitCode: 64,
       },
     );

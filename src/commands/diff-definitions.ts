@@ -8,7 +8,9 @@ import { httpTo } from '../cli/support/access.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { runParameters } from '../cluster/runs/lock-record.js';
 import { compareDefinitions, differencesJson, differencesText } from '../definitions/differences.js';
+import { permissionKinds } from '../definitions/document.js';
 import { jsonPieces, writePieces } from '../definitions/lazy-list.js';
+import { isMadeAtBoot, isOwnObject } from '../definitions/own-objects.js';
 import { placeForComparison } from '../definitions/placement.js';
 import {
   type DefinitionsFile,
@@ -19,7 +21,7 @@ import {
   type ReadDefinitionsOptions,
   requireDefinitions,
 } from '../definitions/read-definitions.js';
-import { UsageError } from '../errors.js';
+import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { readingFile } from '../system/file-error.js';
 
@@ -51,7 +53,10 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
     second: optional(text('like FIRST; defaults to the cluster selected by -C or -n')),
   };
   static override flags = {
-    vhost: rabbitctlOnly(option('compare only the objects in this virtual host', 'p')),
+    vhost: rabbitctlOnly(
+      option('compare only the queues, exchanges, bindings, policies and parameters of this virtual host', 'p'),
+    ),
+    'with-permissions': rabbitctlOnly(flag('with -p: also compare its permissions and topic permissions')),
     'ignore-passwords': rabbitctlOnly(flag('ignore password hashes, which change each time a password is set')),
     ignore: rabbitctlOnly(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
   };
@@ -82,14 +87,19 @@ function parseIgnoredKinds(words: string | undefined): ReadonlySet<ObjectKind> {
 /** The input of the `diff-definitions` command. */
 interface DiffInput {
   readonly args: { readonly first: string; readonly second: string | undefined };
-  readonly flags: { readonly 'ignore-passwords': boolean; readonly vhost: string | undefined };
+  readonly flags: {
+    readonly 'ignore-passwords': boolean;
+    readonly 'with-permissions': boolean;
+    readonly vhost: string | undefined;
+  };
   readonly cluster: Cluster;
   readonly otherCluster: DiffClusters['other'];
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
+  note(line: string): void;
 }
 
-/** Compares definitions, prints the differences and exits with 0 or 1. Ignores run locks on both sides. */
+/** Compares definitions, prints the differences and exits with 0 or 1. Ignores the broker's own objects and ours. */
 function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Result {
   return {
     kind: 'passed',
@@ -119,8 +129,28 @@ async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
     loadDiffSource(args.second, clusters, readOptions),
   ]);
   const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
-  const differences = compareDefinitions(one, other, { ignorePasswords: flags['ignore-passwords'], ignore, vhost });
+  if (vhost !== undefined && !permissionKinds.every((kind) => ignore.has(kind)))
+    checkPermissions(input, [first, second]);
+  const [firstIsFile, secondIsFile] = [args.first, args.second].map((source) => source !== undefined && isFile(source));
+  const onlyInCluster = firstIsFile === secondIsFile ? undefined : firstIsFile ? 'added' : 'removed';
+  const differences = compareDefinitions(one, other, {
+    ignorePasswords: flags['ignore-passwords'],
+    ignore,
+    vhost,
+    withPermissions: flags['with-permissions'],
+    skips: ({ object: { kind, record }, change }) =>
+      (change !== 'changed' && isOwnObject(kind, record)) || (change === onlyInCluster && isMadeAtBoot(kind, record)),
+  });
   return { names: [first.name, second.name] as const, differences, exitCode: differences.length === 0 ? 0 : 1 };
+}
+
+/** Says that the comparison of one virtual host skips permissions. Throws DataError if they are wanted and a side cannot have any. */
+function checkPermissions({ flags, note }: DiffInput, sides: readonly DefinitionsFile[]): void {
+  const single = sides.find(({ content }) => content === 'vhost');
+  const lack = single && `${single.name} is the export of one virtual host, which has no permissions`;
+  if (!flags['with-permissions'])
+    note(`Permissions were skipped: ${lack ?? 'add --with-permissions to compare them'}.`);
+  else if (lack) throw new DataError(lack, { hint: 'Omit --with-permissions, or compare the export of the cluster.' });
 }
 
 interface DiffClusters {

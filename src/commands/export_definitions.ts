@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
+import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
 import { selectionFlags, someOf } from '../cli/flags/queues.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/support/definitions-file.js';
 import type { Transformation } from '../definitions/transform.js';
@@ -35,6 +35,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override flags = {
     'only-vhost': rabbitctlOnly(option('export only this virtual host, without users and permissions')),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
+    sorted: rabbitctlOnly(flag('sort and indent, so that the same definitions give the same bytes, as for git')),
     transform: someOf('transformations to apply in this order', transformations),
     'target-version': rabbitctlOnly(
       parsedOption(
@@ -54,7 +55,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override examples = [
     'rabbitctl export_definitions backup.json',
     'rabbitctl export_definitions - | jq .queues',
-    'rabbitctl export_definitions shop.json --only-vhost shop',
+    'rabbitctl export_definitions shop.json --only-vhost shop --sorted',
     'rabbitctl export_definitions new-cluster.json --transform convert_to_quorum_queues --target-version 4.2.0',
   ];
 
@@ -65,6 +66,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     const isBootFile = this.flags['boot-file'] !== undefined;
     if (isBootFile && (transform ?? drop ?? only ?? this.#ignoredVhost) !== undefined)
       throw new UsageError('--boot-file cannot be combined with --transform, --drop, --only-vhost or -p');
+    if (isBootFile && this.flags.sorted) throw new UsageError('--boot-file cannot be combined with --sorted');
     if (!isBootFile && this.flags['default-queue-type'].length > 0)
       throw new UsageError('--default-queue-type needs --boot-file');
     if (!isBootFile && transform === undefined && (drop ?? version) !== undefined)
@@ -86,7 +88,8 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   get #ownOption(): string | undefined {
     if (this.flags['boot-file'] !== undefined) return '--boot-file';
     if (this.flags.transform !== undefined) return '--transform';
-    return this.flags['only-vhost'] === undefined ? undefined : '--only-vhost';
+    if (this.flags['only-vhost'] !== undefined) return '--only-vhost';
+    return this.flags.sorted ? '--sorted' : undefined;
   }
 
   override banner(): Banner {
@@ -97,7 +100,8 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   override fallback(): Result {
     const { args, flags, outputFormat, bannerPrinted } = this.context;
     if (this.#ownOption !== undefined) {
-      const lacks = flags.transform === undefined ? 'exports only the whole cluster' : 'has no transformations';
+      const lacks =
+        flags.transform === undefined && !flags.sorted ? 'exports only the whole cluster' : 'has no transformations';
       const error = new Unavailable(`${this.#ownOption} needs the HTTP API; the node tool ${lacks}`);
       return { kind: 'passed', start: () => Promise.reject(error) };
     }
@@ -128,7 +132,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
         targetVersion: flags['target-version'],
         queueTypes: new Map(flags['default-queue-type']),
       });
-    } else if (this.#ownOption !== undefined) {
+    } else if ((flags.transform ?? flags['only-vhost']) !== undefined) {
       const { transformExport } = await import('../definitions/transform.js');
       chunks = transformExport(chunks, {
         names: flags.transform ?? [],
@@ -138,6 +142,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
         note,
       });
     }
+    if (flags.sorted) chunks = (await import('../definitions/sorted-export.js')).sortedExport(chunks);
     if (args.file === '-') return { kind: 'bytes', chunks };
     await writeFileAtomically(args.file, chunks);
     return nothing;

@@ -36,11 +36,15 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
     'omit-links': rabbitctlOnly(flag('omit shovels and federation upstreams, as for a test copy of a virtual host')),
     verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
+    'prune-bindings': rabbitctlOnly(
+      flag("verify, then ask and remove the bindings to the file's queues that the file lacks"),
+    ),
   };
   static override showsDryRun = true;
   static override examples = [
     'rabbitctl import_definitions backup.json',
     'rabbitctl import_definitions backup.json --dry-run',
+    'rabbitctl import_definitions backup.json --prune-bindings --dry-run',
     'zcat backup.json.gz | rabbitctl import_definitions - --verify',
   ];
 
@@ -61,6 +65,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
 
   async run(): Promise<Result> {
     const { cluster, args, flags, outputFormat, signal, version, note } = this.context;
+    if (flags['prune-bindings'] && !flags['dry-run'] && !flags.yes && !this.context.interactive) {
+      throw new UsageError('--prune-bindings needs a confirmation, but there is no terminal', {
+        hint: 'Add --dry-run to list the bindings, or --yes to confirm. Nothing was changed.',
+      });
+    }
     if (flags['skip-if-unchanged']) {
       const { rabbitmq } = await version();
       if (!hasFeature(rabbitmq, 'skip_if_unchanged'))
@@ -73,6 +82,8 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const { rabbitmq } = await version();
     const { api } = cluster;
     if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
+    const pruning = flags['prune-bindings'] ? await import('../definitions/stale-bindings.js') : undefined;
+    if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.js');
@@ -80,7 +91,8 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         signal,
         version: rabbitmq,
         json: outputFormat !== 'text',
-        verify: flags.verify,
+        verify: this.verifies,
+        stale: await pruning?.findStaleBindings(api, placed.objects),
       });
     }
     const { objects, vhost } = placed ?? {};
@@ -99,11 +111,18 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       throwIfUnread(error, syntaxFault);
       throw finished ? await explainFailedImport(reworded(error), finished) : reworded(error);
     }
-    if (finished) await verifyImport(finished, flags.verify, note);
+    if (finished) await verifyImport(finished, this.verifies, note);
     else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
+    if (pruning && objects)
+      return (await import('../cli/support/prune-bindings.js')).pruneBindings(this.context, api, objects);
     if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
     const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(outputFormat === 'erlang' ? `${line}\n` : line);
+  }
+
+  /** An old binding may go only when the one that replaces it is there. */
+  private get verifies(): boolean {
+    return this.flags.verify || this.flags['prune-bindings'];
   }
 
   private async open(file: string | undefined): ReturnType<typeof openDefinitions> {
@@ -131,7 +150,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   /** Like rabbitmqctl, a plain import leaves the judgement of the text to the server. Undefined for invalid JSON. */
   private place(parsed: DefinitionsFile | JsonSyntaxError): PlacedDefinitions | undefined {
     const { flags, note } = this.context;
-    const isPlain = !flags['dry-run'] && !flags.verify;
+    const isPlain = !flags['dry-run'] && !this.verifies;
     const warnOfIgnoredVhost = () => {
       if (flags.vhost !== undefined)
         note('Warning: -p is ignored: every object of this file goes into the virtual host that it names.');

@@ -4,7 +4,7 @@ import { visible } from '../format/visible.js';
 
 import { hideInJson } from '../text/hide-secrets.js';
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
-import { kindSpecs, vhostKinds } from './document.js';
+import { kindSpecs, permissionKinds, vhostKinds } from './document.js';
 import { LazyList } from './lazy-list.js';
 import { haveSamePassword } from './password-hash.js';
 
@@ -29,13 +29,16 @@ export interface CompareOptions {
   readonly ignore?: ReadonlySet<ObjectKind>;
   /** Compares only the objects that the export of this virtual host has. */
   readonly vhost?: string | undefined;
+  /** Also compares the permissions and topic permissions in `vhost`. */
+  readonly withPermissions?: boolean;
+  readonly skips?: (difference: Difference) => boolean;
 }
 
 /** Returns all differences, sorted by kind, virtual host and name. Input order does not matter. */
 export function compareDefinitions(
   first: DefinedObjects,
   second: DefinedObjects,
-  { ignorePasswords = false, ignore = new Set(), vhost }: CompareOptions = {},
+  { ignorePasswords = false, ignore = new Set(), vhost, withPermissions, skips }: CompareOptions = {},
 ): LazyList<Difference> {
   // The objects of the second set are numbered after those of the first.
   const sideOf = (number: number) => (number < first.size ? first : second);
@@ -51,11 +54,17 @@ export function compareDefinitions(
   };
   const numbers: number[] = [];
   const consider = (number: number) => {
-    const { object, change, fields } = differenceAt(number);
-    if ((vhost === undefined || object.vhost === vhost) && (change !== 'changed' || fields.length > 0))
+    const difference = differenceAt(number);
+    const { object, change, fields } = difference;
+    if (
+      (vhost === undefined || object.vhost === vhost) &&
+      (change !== 'changed' || fields.length > 0) &&
+      !skips?.(difference)
+    )
       numbers.push(number);
   };
-  const kinds = (vhost === undefined ? objectKinds : vhostKinds).filter((kind) => !ignore.has(kind));
+  const inVhost = withPermissions ? [...permissionKinds, ...vhostKinds] : vhostKinds;
+  const kinds = (vhost === undefined ? objectKinds : inVhost).filter((kind) => !ignore.has(kind));
   for (const index of first.indexes(kinds)) consider(index);
   for (const index of second.indexes(kinds)) if (second.indexIn(first, index) === -1) consider(first.size + index);
   numbers.sort((one, other) => sideOf(one).order(indexOf(one), sideOf(other), indexOf(other)));
@@ -137,7 +146,7 @@ function splitByKey({ field, from, to }: FieldDifference): readonly FieldDiffere
     .filter((difference) => canonicalJson(difference.from ?? null) !== canonicalJson(difference.to ?? null));
 }
 
-const isPlainObject = (value: unknown): value is Record<string, unknown> =>
+export const isPlainObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 
 function shortText(value: unknown, field: string): string {
@@ -154,9 +163,20 @@ export function differenceJson({ object, change, fields }: Difference): object {
     ...(vhost !== undefined && { vhost }),
     name,
     change,
+    ...(kind === 'bindings' && { binding: bindingJson(object) }),
     ...(fields.length > 0 && { fields: Object.fromEntries(fields.map(fieldJson)) }),
   };
 }
+
+export const removalJson = (object: DefinedObject): object => differenceJson({ object, change: 'removed', fields: [] });
+
+const bindingJson = ({ record }: DefinedObject): object => ({
+  source: String(record.source ?? ''),
+  destination: String(record.destination ?? ''),
+  destination_type: String(record.destination_type ?? ''),
+  routing_key: String(record.routing_key ?? ''),
+  arguments: isPlainObject(record.arguments) ? record.arguments : {},
+});
 
 function fieldJson({ field, from, to }: FieldDifference): readonly [string, object] {
   if (isPassword(field)) return [field, { secret: true }];

@@ -53,6 +53,8 @@ export const hasKeys = ({ definition = {} }: Policy): boolean => Object.keys(def
 /** The kinds that the export of one virtual host has. */
 export const vhostKinds: readonly ObjectKind[] = ['parameters', 'policies', 'exchanges', 'queues', 'bindings'];
 
+export const permissionKinds: readonly ObjectKind[] = ['permissions', 'topic_permissions'];
+
 /** How objects of one kind are identified and compared. */
 export interface ObjectKindSpec {
   /** Singular name for messages. */

@@ -8,12 +8,13 @@ import type { Term } from '../format/erlang/term.js';
 import { nothing, type Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { findRefusals } from '../versions/refusals/refusals.js';
-import { differenceJson, fieldsText, objectText } from './differences.js';
+import { differenceJson, fieldsText, objectText, removalJson } from './differences.js';
 import { findObstacles, type Obstacle, type Obstacles, obstacleText, refusalsText } from './import-obstacles.js';
 import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from './import-preview.js';
 import { jsonPieces, LazyList, writePieces } from './lazy-list.js';
 import { missingTargetVhost, type PlacedDefinitions } from './placement.js';
 import { type PolicyContext, previewPolicy } from './single-policy.js';
+import type { StaleBindings } from './stale-bindings.js';
 
 interface DryRunImportOptions {
   readonly signal: AbortSignal;
@@ -21,7 +22,11 @@ interface DryRunImportOptions {
   readonly json: boolean;
   /** Also exit with 69 if an object would be missing or differ from the file after the import. */
   readonly verify: boolean;
+  /** With --prune-bindings. */
+  readonly stale?: StaleBindings | undefined;
 }
+
+type Report = ImportPreview & Obstacles & Pick<DryRunImportOptions, 'stale'>;
 
 /** A report with more lines is streamed instead of being built in memory for a formatter. */
 const maxFormattedLines = 50_000;
@@ -30,13 +35,16 @@ const maxFormattedLines = 50_000;
 export async function dryRunImport(
   api: ManagementApi,
   { objects, vhost }: PlacedDefinitions,
-  { signal, version, json, verify }: DryRunImportOptions,
+  { signal, version, json, verify, stale }: DryRunImportOptions,
 ): Promise<Result> {
   const [current, broker] = await Promise.all([fetchImportTarget(api, objects, { signal }), fetchBroker(api, version)]);
   if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
   const obstacles = findObstacles(current, objects, broker);
-  const report = { ...previewImport(current, objects, obstacles.excludes), ...obstacles };
-  const fails = report.refused.length > 0 || (verify && report.kept.length + report.skipped.length > 0);
+  const preview = previewImport(current, objects, obstacles.excludes);
+  const report = { ...preview, ...obstacles, stale, left: Math.max(0, preview.left - (stale?.removable.length ?? 0)) };
+  const fails =
+    report.refused.length + (stale?.spared.length ?? 0) > 0 ||
+    (verify && report.kept.length + report.skipped.length > 0);
   if (!fails && objects.size - report.same <= maxFormattedLines) {
     if (!json) return { kind: 'value', value: [...dryRunLines(report)].join('').trimEnd() };
     const members = Object.entries(dryRunJson(report)).map(([key, member]) => [
@@ -58,11 +66,14 @@ export async function dryRunImport(
 }
 
 /** Yields one line per object, then the totals. The obstacles come last, where the reader sees them. */
-export function* dryRunLines(report: ImportPreview & Obstacles): Generator<string, void> {
-  const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
+export function* dryRunLines(report: Report): Generator<string, void> {
+  const { added, changed, kept, same, left, refused, skipped, uncertain, stale } = report;
   const line = (text: string) => `${visible(text)}\n`;
   for (const object of added) yield line(`+ ${objectText(object)}`);
   for (const { object, fields } of changed) yield line(`~ ${objectText(object)}: ${fieldsText(fields)}`);
+  for (const object of stale?.removable ?? []) yield line(`- ${objectText(object)}`);
+  for (const { object, harm } of stale?.spared ?? [])
+    yield line(`! ${objectText(object)} would not be removed: ${harm.problem}. ${harm.remedy}`);
   for (const { object, fields } of kept)
     yield line(`! ${objectText(object)} would not be changed: ${fieldsText(fields)}`);
   for (const obstacle of skipped) yield `! ${obstacleText(obstacle, 'would be skipped')}\n`;
@@ -70,6 +81,7 @@ export function* dryRunLines(report: ImportPreview & Obstacles): Generator<strin
   for (const obstacle of refused) yield `x ${obstacleText(obstacle, 'would be refused')}\n`;
   const totals = [
     `${added.length} to add, ${changed.length} to change, ${same} unchanged`,
+    ...(stale ? [`${stale.removable.length} to remove`] : []),
     ...(kept.length > 0 ? [`${kept.length} would still differ from the file`] : []),
     ...(skipped.length > 0 ? [`${skipped.length} would be skipped`] : []),
     ...(refused.length > 0 ? [`${refused.length} would be refused`] : []),
@@ -79,8 +91,8 @@ export function* dryRunLines(report: ImportPreview & Obstacles): Generator<strin
 }
 
 /** Returns the report for JSON output. Its lists are lazy. */
-export function dryRunJson(report: ImportPreview & Obstacles): object {
-  const { added, changed, kept, same, left, refused, skipped, uncertain } = report;
+export function dryRunJson(report: Report): object {
+  const { added, changed, kept, same, left, refused, skipped, uncertain, stale } = report;
   return {
     added: added.map((object) => differenceJson({ object, change: 'added', fields: [] })),
     changed: changed.map(differenceJson),
@@ -90,6 +102,10 @@ export function dryRunJson(report: ImportPreview & Obstacles): object {
     refused: refused.map(obstacleJson),
     skipped: skipped.map(obstacleJson),
     uncertain: uncertain.map(obstacleJson),
+    ...(stale && {
+      pruned: stale.removable.map(removalJson),
+      spared: stale.spared.map(({ object: { kind, vhost, name }, harm }) => ({ kind, vhost, name, reasons: [harm] })),
+    }),
   };
 }
 

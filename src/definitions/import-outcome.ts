@@ -47,6 +47,10 @@ export async function verifyImport(
     ...skipped.first(10).map((obstacle) => obstacleText(obstacle, 'was skipped')),
   ];
   if (required) {
+    const isKept = (index: number) =>
+      run.objects.indexIn(current, index) !== -1 && mismatchAt(current, run.objects, index);
+    if ([...run.objects.indexes(['queues'])].some(isKept))
+      lines.push('The command change-queue gives a queue other arguments, and keeps its messages.');
     const count = `${problems.length} ${problems.length === 1 ? 'object differs' : 'objects differ'} from the file`;
     throw new CheckFailed(`imported, but ${count}`, { hint: lines.join('\n'), details: { problems: [...problems] } });
   }

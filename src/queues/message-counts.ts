@@ -15,6 +15,8 @@ export interface CountRequest {
   readonly node?: ToolNode | (() => Promise<ToolNode>) | undefined;
   /** If the node tool cannot be used, allows a wait until the quorum queues have published their counts again. */
   readonly sleep?: (ms: number) => Promise<void>;
+  /** Instead of that wait, returns what the quorum queues have published, marked with `isLagging`. */
+  readonly acceptsLag?: boolean;
   /** Also counts the consumers of classic and quorum queues. Needs the node tool. */
   readonly withConsumers?: boolean;
 }
@@ -25,6 +27,8 @@ export interface CountedQueue extends Pick<Queue, 'type' | 'state' | 'arguments'
   /** Ready and unacknowledged messages. Undefined if the queue is down or no source has a fresh count. */
   readonly messages: number | undefined;
   readonly consumers: number | undefined;
+  /** `messages` may be as old as `quorumCountLagMs`. */
+  readonly isLagging?: boolean;
 }
 
 /**
@@ -41,6 +45,8 @@ export async function countMessages(api: ManagementApi, request: CountRequest): 
   const toAsk = queues.filter(({ type }) => withConsumers || type !== 'classic');
   const via = toAsk.length > 0 && (typeof node === 'function' ? await node() : node);
   const answers = via ? await askQueues(via, toAsk, countQuestion).catch(asUnknown) : undefined;
+  if (answers === undefined && request.acceptsLag)
+    return queues.map((queue) => ({ ...fromTotals(queue, ['classic', 'quorum']), isLagging: queue.type === 'quorum' }));
   if (answers === undefined && sleep && queues.some(({ type, state }) => type === 'quorum' && isServing(state))) {
     await sleep(quorumCountLagMs);
     return (await list()).map((queue) => fromTotals(queue, ['classic', 'quorum']));

@@ -2,11 +2,15 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text as textOf } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';
+import { parseDefinitions, textSource } from '../../src/definitions/read-definitions.js';
+import { sortedExport } from '../../src/definitions/sorted-export.js';
+import { findStaleBindings } from '../../src/definitions/stale-bindings.js';
 import { DataError, Unavailable } from '../../src/errors.js';
 import { readDefinitions } from '../../src/operations/create-cluster/users-and-definitions.js';
 import { readBackupDefinitions } from '../../src/operations/restore/survey.js';
@@ -15,7 +19,7 @@ import { api, bodyOf, json, serve } from '../api/servers.js';
 import { builtTool } from '../cli/built-tool.js';
 import { run } from '../cli/world.js';
 import { programArgv } from '../program.js';
-import { type Given, runCommand } from './fakes.js';
+import { fakeApi, type Given, runCommand } from './fakes.js';
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-definitions-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));
@@ -197,4 +201,89 @@ it('does not import the word "undefined" as a default queue type', async () => {
   const vhosts = [{ name: 'a', metadata: { description: 'kept', default_queue_type: 'undefined' } }, typed];
   await importing(saved('undefined.json', { vhosts }), {}, { api: api({ url: `http://127.0.0.1:${port}` }) });
   expect(posted).toEqual([{ vhosts: [{ name: 'a', metadata: { description: 'kept' } }, typed] }]);
+});
+
+describe('definitions in git', () => {
+  const parts = { source: 'e', destination: 'größe', destination_type: 'queue', routing_key: 'k', arguments: {} };
+  const binding = { vhost: 'shop', ...parts };
+  const own = {
+    global_parameters: [{ name: 'cluster_tags', value: [] }, { name: 'rabbitctl_lock' }],
+    exchanges: ['amq.rabbitmq.log', 'größe.rabbitctl'].map((name) => ({ vhost: 'shop', name })),
+    bindings: [{ ...binding, source: 'größe.rabbitctl' }],
+  };
+  const diff = (more: object, ...words: string[]) =>
+    run(['diff-definitions', saved('1.json', whole), saved('2.json', { ...whole, ...more }), ...words]);
+  const sorted = (json: string) => textOf(sortedExport(textSource('export', json).chunks()));
+
+  it('--sorted depends on neither the order nor the exporter, and keeps numbers exact', async () => {
+    const one = { ...whole, ...own, users: [{ name: 'a', tags: ['x', 'y'] }], rabbit_version: '4.2.5' };
+    const other = {
+      users: [{ tags: ['y', 'x'], name: 'a' }],
+      bindings: [],
+      exchanges: [],
+      global_parameters: [],
+      ...whole,
+      queues: whole.queues.toReversed(),
+    };
+    expect(await sorted(JSON.stringify(one))).toBe(await sorted(JSON.stringify(other)));
+    expect(await sorted('{"value":[9007199254740993,1.0]}')).toBe(
+      '{\n  "value": [\n    9007199254740993,\n    1.0\n  ]\n}\n',
+    );
+  });
+
+  it.each(['permissions', 'topic_permissions'])('-p compares %s on request, or says that it does not', async (kind) => {
+    const more = { [kind]: [{ vhost: 'shop', user: 'a' }] };
+    expect(await diff(more, '-p', 'shop')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('--with-permissions'),
+    });
+    expect(await diff(more, '-p', 'shop', '--with-permissions')).toMatchObject({ code: 1, stderr: '' });
+    expect(await diff(more, '-p', '/', '--with-permissions')).toMatchObject({ code: 0 });
+  });
+
+  it('the JSON has the parts of a binding, and no own objects', async () => {
+    const { stdout } = await diff({ ...own, bindings: [...own.bindings, binding] }, '-o', 'json');
+    expect(JSON.parse(stdout).differences).toMatchObject([{ binding: parts }]);
+  });
+
+  it('--prune-bindings keeps a queue in its hash ring when the weight changes', async () => {
+    const server = fakeApi({
+      'GET bindings/shop': [binding],
+      'GET exchanges/shop': [{ name: 'e', type: 'x-consistent-hash' }],
+      'GET whoami': { name: 'ops' },
+    });
+    const stale = (bindings: object[]) =>
+      findStaleBindings(server, parseDefinitions(JSON.stringify({ ...whole, bindings }), 'file').objects);
+    expect(await stale([{ ...binding, routing_key: '2' }])).toMatchObject({
+      removable: [],
+      spared: [{ harm: { rule: 'hash-ring' } }],
+    });
+    expect(await stale([])).toMatchObject({ removable: [{ record: binding }], spared: [] });
+  });
+
+  it.each([
+    ['without a terminal', {}, { interactive: false }, 64, 0],
+    ['after a no', {}, { confirm: async () => false }, 64, 0],
+    ['if the import is incomplete', { 'GET definitions': ['{}'] }, {}, 69, 0],
+    ['for an auto-delete exchange', { 'GET exchanges/shop': [{ name: 'e', auto_delete: true }] }, {}, 69, 0],
+    ['for a queue that is down', { 'GET queues/shop': [{ name: 'größe', state: 'down' }] }, {}, 69, 0],
+    ['if the binding survives', {}, {}, 69, 1],
+  ])('--prune-bindings fails %s', async (_, faults, given, code, deletions) => {
+    const answers = {
+      ...posting(undefined).answers,
+      'GET vhosts': whole.vhosts,
+      'GET definitions': [JSON.stringify(whole)],
+      'GET bindings/shop': [{ ...binding, properties_key: 'k' }],
+      ...faults,
+    };
+    const { error, seen } = await importing(
+      saved('1.json', whole),
+      { 'prune-bindings': true },
+      { answers, interactive: true, confirm: async () => true, ...given },
+    );
+    expect([error?.exitCode, seen.filter(({ request }) => request.startsWith('DELETE')).length]).toEqual([
+      code,
+      deletions,
+    ]);
+  });
 });

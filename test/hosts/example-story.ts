@@ -80,6 +80,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
   ),
   'test/hosts/message-files.test.ts runs such lines': ['dump-messages', 'load-messages'],
   'test/hosts/migration/changes.ts runs such lines': ['change-queue'],
+  'test/hosts/scripts.test.ts runs such lines': ['await-queue'],
   'test/hosts/move-messages.test.ts runs such lines': ['move-messages'],
   'test/hosts/quorum-conversion.test.ts runs it': ['migrate-queues_plan'],
   'test/cli/shells.test.ts runs them in each shell': ['completion'],

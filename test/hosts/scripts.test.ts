@@ -1,12 +1,19 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect } from 'amqplib';
 import { beforeAll, expect, test } from 'vitest';
 import { run, World } from '../cli/world.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
+import { programArgv } from '../program.js';
 import { runsTier } from '../tiers.js';
 import { closedPort, startBalancer } from './balancer.js';
 import { clusterOfTwo } from './cluster-of-two.js';
-import { Operator } from './operator.js';
+import { documentedBlock } from './documented-block.js';
+import { localEnvironment, Operator } from './operator.js';
 import { toolSays } from './states.js';
 
 const absent = [
@@ -139,6 +146,64 @@ withLab('trixie', 'options for scripts', (lab) => {
         'Listing queues for all vhosts ...\nvhost\tname\tmessages\n/\tz\t0\nbüro\t10\t0\nbüro\tü,"b\t0\n',
       );
     for (const list of lists) await succeeds(http, `${list} --all-vhosts`);
+  });
+
+  test('the pipeline of docs/scripts.md waits, applies, checks for drift, drains and deletes', async ({
+    onTestFinished,
+  }) => {
+    const { username, password } = lab();
+    const [vhost, file] = ['shop', join(operator.home, 'shop.json')];
+    const bindOnly = (destination: string) => {
+      const queue = { vhost, durable: true, auto_delete: false, arguments: { 'x-queue-type': 'quorum' } };
+      const definitions = {
+        vhosts: [{ name: vhost }],
+        permissions: [{ vhost, user: username, configure: '.*', write: '.*', read: '.*' }],
+        queues: ['mail-v1', 'mail-v2'].map((name) => ({ name, ...queue })),
+        bindings: [
+          { vhost, source: 'amq.topic', destination, destination_type: 'queue', routing_key: 'm', arguments: {} },
+        ],
+      };
+      writeFileSync(file, JSON.stringify(definitions));
+    };
+    bindOnly('mail-v1');
+    await succeeds(http, `import_definitions ${file}`);
+    bindOnly('mail-v2');
+    const connection = await connect({ hostname: first.address, username, password, vhost });
+    onTestFinished(async () => {
+      await connection.close();
+      await succeeds(http, 'delete_vhost shop');
+    });
+    const channel = await connection.createConfirmChannel();
+    await channel.consume('mail-v1', () => {});
+    channel.publish('amq.topic', 'm', Buffer.from('x'));
+    await channel.waitForConfirms();
+    expect((await http('delete_queue mail-v1 -p shop --if-empty')).stderr).toContain(
+      'await-queue -p shop --empty mail-v1',
+    );
+
+    const { url, env } = await job();
+    const script = documentedBlock('scripts.md', 'set -e').replaceAll('rabbitctl', '"$@"');
+    const shell = spawn('sh', ['-c', script, 'sh', ...programArgv([])], {
+      cwd: operator.home,
+      env: { ...localEnvironment(operator.home), ...env },
+    });
+    const ended = once(shell, 'close');
+    let output = '';
+    for (const stream of [shell.stdout, shell.stderr])
+      stream.on('data', (chunk) => {
+        output += chunk;
+      });
+    const says = async (text: string) => {
+      await until(`the job says "${text}"`, async () => output.includes(text) || shell.exitCode !== null);
+      expect(shell.exitCode, output).toBeNull();
+    };
+    await says('waiting for up to 120 s');
+    await startBalancer(url, 'http', [second], operator.home);
+    await says('has 1 message');
+    channel.ackAll();
+    expect((await ended)[0], output).toBe(0);
+    expect(output).toContain('- binding amq.topic → queue mail-v1 (key m)');
+    expect((await http('list_queues -p shop -s name')).stdout).toBe('mail-v2\n');
   });
 
   test.runIf(runsTier('all')).each(['', ' --json'])('--if-exists accepts each tool refusal%s', async (format) => {

@@ -102,6 +102,7 @@ export const reads: Lines = {
 
 /** Command lines that change something. Each works on objects from its own setup. */
 export const writes: Lines = {
+  'await-queue awaited --empty': { before: [['PUT', 'queues/%2F/awaited', { durable: true }]] },
   'add_user w w': { before: [gone('users/w')] },
   'authenticate_user w w': { before: [user], tag: 'none' },
   'change_password w other': { before: [user] },

@@ -86,18 +86,25 @@ const gaps = objects(each(text, 'subject reason'));
 const checked = { health: object({ level: text, changed: boolean, findings, not_checked: notChecked }) };
 const watch: Answer = { kind: 'stream', source: 'json', shape: object(sample, { gaps, ...checked }) };
 
-const differences = objects({
-  ...each(text, 'kind vhost name change'),
-  fields: orElse(mapOf(object({ from: anyValue, to: anyValue, secret: orElse(boolean, false) })), {}),
-});
+const binding = object({ ...each(text, 'source destination destination_type routing_key'), arguments: table });
+
+const differences = listOf(
+  object(
+    {
+      ...each(text, 'kind vhost name change'),
+      fields: orElse(mapOf(object({ from: anyValue, to: anyValue, secret: orElse(boolean, false) })), {}),
+    },
+    { binding },
+  ),
+);
 
 const obstacles = objects({ ...each(text, 'kind vhost name'), reasons: objects(each(text, 'rule problem remedy')) });
 
-const importPreview = single('json', {
+const importPreview = {
   ...each(differences, 'added changed kept'),
   ...each(integer, 'same left'),
   ...each(obstacles, 'refused skipped uncertain'),
-});
+};
 
 const effectivePolicy = object({ ...each(text, 'policy operator_policy'), definition: table });
 
@@ -173,7 +180,16 @@ export const reportAnswers: Answers = {
     missing: objects(each(text, 'node item reason')),
   }),
   'diff-definitions': single('json', { version: integer, equal: boolean, ...each(text, 'first second'), differences }),
-  import_definitions: withOption('dry-run', importPreview, done),
+  import_definitions: {
+    variants: {
+      default: done,
+      '--dry-run': single('json', importPreview),
+      '--prune-bindings': single('json', { result: text, pruned: differences }),
+      '--prune-bindings --dry-run': single('json', { ...importPreview, pruned: differences, spared: obstacles }),
+    },
+    select: ({ flags }) =>
+      ['prune-bindings', 'dry-run'].flatMap((name) => (flags[name] ? `--${name}` : [])).join(' ') || 'default',
+  },
   export_definitions: {
     variants: { file: done, stdout: document },
     select: ({ args }) => (args.file === '-' ? 'stdout' : 'file'),

@@ -1,0 +1,37 @@
+import type { Fields, ObjectKind } from '../api/definitions.js';
+import { runParameters } from '../cluster/runs/lock-record.js';
+import { belongsToMigration } from '../cluster/runs/migration-objects.js';
+import { entrancePattern } from '../queues/rules/entrance.js';
+import { isBuiltInExchange } from './import-obstacles.js';
+import { belongsToLink } from './link-exchanges.js';
+
+/** True for an object that the broker or rabbitctl makes for itself, and that a team's file therefore does not declare. */
+export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
+  const { name, source, destination, vhost, value } = record;
+  if (kind === 'users') return false;
+  if (belongsToLink(kind, record) || belongsToMigration(kind, record)) return true;
+  if ([name, source, destination, vhost].some((one) => temporary.test(String(one)))) return true;
+  switch (kind) {
+    case 'exchanges':
+      return isBuiltInExchange(name) || entrance.test(String(name));
+    case 'queues':
+      return isNamedByServer(name);
+    case 'bindings':
+      return entrance.test(String(source)) || isNamedByServer(destination);
+    case 'global_parameters':
+      if (name === 'cluster_tags') return Object.keys(value ?? {}).length === 0;
+      return runParameters.has(String(name)) || /^(imported|internal)_/.test(String(name));
+    default:
+      return false;
+  }
+}
+
+/** True for an object that a broker makes from its configuration, and that a file may declare too. */
+export const isMadeAtBoot = (kind: ObjectKind, { name }: Fields): boolean =>
+  kind === 'vhosts'
+    ? name === '/'
+    : kind === 'global_parameters' && (name === 'cluster_name' || name === 'cluster_tags');
+
+const entrance = new RegExp(entrancePattern);
+const temporary = /^rabbitctl-(move\.|measure-)/;
+const isNamedByServer = (name: unknown): boolean => String(name).startsWith('amq.gen-');

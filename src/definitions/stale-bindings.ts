@@ -1,0 +1,97 @@
+import type { ManagementApi } from '../api/management-api.js';
+import { listEveryQueue } from '../api/queues.js';
+import { emptyIfNotFound } from '../api/refusals.js';
+import { exchangeItems, listBindings } from '../api/topology.js';
+import { collectItems } from '../async/items.js';
+import { readMemberStates } from '../cluster/member-states.js';
+import { CheckFailed } from '../errors.js';
+import { isServing } from '../queues/shards.js';
+import { commandToType } from '../text/advice.js';
+import { DefinedObject, type DefinedObjects } from './defined-objects.js';
+import { isOwnObject } from './own-objects.js';
+
+export interface StaleBindings {
+  /** Their records have the `properties_key`. */
+  readonly removable: readonly DefinedObject[];
+  /** Those whose removal would take more than the binding. */
+  readonly spared: readonly { readonly object: DefinedObject; readonly harm: Harm }[];
+}
+
+interface Harm {
+  readonly rule: string;
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+/** Finds the bindings that lead to a queue of the file, and that the file lacks. Assumes its import. Throws API errors. */
+export async function findStaleBindings(api: ManagementApi, file: DefinedObjects): Promise<StaleBindings> {
+  const stale: DefinedObject[] = [];
+  const lasting = new Set<string>();
+  const exchanges = new Map<string, { readonly type?: string; readonly auto_delete?: boolean }>();
+  const keep = ({ record: { vhost, source, destination } }: DefinedObject) =>
+    lasting.add(keyOf(vhost, source)).add(keyOf(vhost, source, destination));
+  for (const binding of file.ofKind('bindings')) keep(binding);
+  for (const vhost of vhostsOfQueues(file)) {
+    // An export lacks the bindings of exclusive queues, which also keep an exchange alive.
+    for (const record of await emptyIfNotFound(api, listBindings(api, vhost))) {
+      if (record.source === '') continue;
+      const binding = new DefinedObject('bindings', record, file);
+      const isManaged = record.destination_type === 'queue' && file.has('queues', { vhost, name: record.destination });
+      if (isManaged && !file.has('bindings', record) && !isOwnObject('bindings', record)) stale.push(binding);
+      else keep(binding);
+    }
+    const listing = collectItems(exchangeItems(api, vhost, ['name', 'type', 'auto_delete']));
+    for (const exchange of await emptyIfNotFound(api, listing)) exchanges.set(keyOf(vhost, exchange.name), exchange);
+  }
+  const harmOf = ({ record: { vhost, source, destination } }: DefinedObject): Harm | undefined => {
+    const { type, auto_delete } = exchanges.get(keyOf(vhost, source)) ?? {};
+    if (auto_delete && !lasting.has(keyOf(vhost, source))) return deletesExchange(String(vhost), String(source));
+    return type === 'x-consistent-hash' && lasting.has(keyOf(vhost, source, destination))
+      ? leavesRing(String(vhost), String(source), String(destination))
+      : undefined;
+  };
+  const judged = stale.map((object) => ({ object, harm: harmOf(object) }));
+  return {
+    removable: judged.flatMap(({ object, harm }) => (harm ? [] : [object])),
+    spared: judged.flatMap(({ object, harm }) => (harm ? [{ object, harm }] : [])),
+  };
+}
+
+/** Throws CheckFailed if the cluster may hide a binding of the file's queues, or bring a removed one back. */
+export async function requireAllBindings(api: ManagementApi, file: DefinedObjects): Promise<void> {
+  const refusal = (reason: string) =>
+    new CheckFailed(`bindings cannot be pruned while ${reason}`, {
+      hint: `Try again when the node is back, or omit --prune-bindings. To find the cause: ${commandToType('health')}`,
+    });
+  const split = (await readMemberStates(api))?.split ?? [];
+  if (split.length > 0) throw refusal(`a partition has split off ${split.join(', ')}`);
+  for (const vhost of vhostsOfQueues(file)) {
+    const queues = await emptyIfNotFound(
+      api,
+      listEveryQueue(api, vhost, ['type', 'state'], () => false),
+    );
+    const down = queues.find(
+      ({ name, type = 'classic', state }) =>
+        type === 'classic' && !isServing(state) && file.has('queues', { vhost, name }),
+    );
+    if (down) throw refusal(`queue ${JSON.stringify(down.name)} in vhost "${vhost}" is down`);
+  }
+}
+
+const vhostsOfQueues = (file: DefinedObjects): readonly string[] =>
+  [...new Set(file.ofKind('queues').map(({ vhost }) => vhost))].flatMap((vhost) => vhost || []);
+
+const keyOf = (...names: readonly unknown[]): string => JSON.stringify(names);
+
+const deletesExchange = (vhost: string, name: string): Harm => ({
+  rule: 'auto-delete',
+  problem: `the broker would delete the auto-delete exchange ${name} with its last binding`,
+  remedy: `Give it a binding in the file, or delete it: ${commandToType('delete_exchange', [name], { vhost })}`,
+});
+
+/** The ring has one entry for a queue, and loses it with any of the queue's bindings. */
+const leavesRing = (vhost: string, source: string, destination: string): Harm => ({
+  rule: 'hash-ring',
+  problem: `queue ${destination} would leave the hash ring, although it has another binding`,
+  remedy: `Delete all of them, and then import the file again: ${commandToType('delete_binding', [], { vhost, source, destination, pattern: '^' })}`,
+});
