@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, option, vhost, withDefault } from '../cli/flags/input.js';
-import { shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
+import { overrideFlags, shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
@@ -34,6 +34,7 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
     ),
     ...ifNotExists(),
     ...shardedQueueFlags,
+    ...overrideFlags(declareShardedQueueSpec),
   };
   static override stopsGracefully = true;
   static override timeout = 30;

@@ -12,6 +12,7 @@ import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
 import { commandToType } from '../../text/advice.js';
+import { clearNames } from './clear-names.js';
 import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
 import { type Progress, withShardProgress } from './progress.js';
 import { runShardState } from './shard-state.js';
@@ -110,7 +111,7 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
   planAbort: async (engine) => ({
     lines: [`The deleted parts of ${layoutOf(engine.plan).name} will be declared again. Deleted shards return empty.`],
     async go() {
-      for (const create of [createShards, createExchange, createBindings]) await create(engine);
+      for (const create of [clearNames, createShards, createExchange, createBindings]) await create(engine);
       return { message: `every part of ${layoutOf(engine.plan).name} exists again` };
     },
   }),
