@@ -79,7 +79,7 @@ for (const [suite, prefix] of Object.entries({ '3.13': 'guardold', forky: 'guard
     test('a consumer of a queue with the delivery limit 0 blocks', async () => {
       await scene.fill('jobs', 20, { args: { 'x-queue-type': 'quorum', 'x-delivery-limit': 0 } });
       await consume('jobs');
-      expect(await ends(69, 'jobs --set x-max-length=100')).toContain('the delivery limit is 0');
+      expect(await ends(69, 'jobs --set x-max-length=100')).toContain('the delivery limit is below 3');
       const read = () => scene.in<Queue>('GET', 'queues/V/jobs');
       await until('the consumer to have its messages', async () => (await read()).messages_unacknowledged === 20);
     });

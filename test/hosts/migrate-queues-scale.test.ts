@@ -8,7 +8,7 @@ import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
 import { Operator } from './operator.js';
 import { Meter } from './scale/meter.js';
 import { migrateShortQueues } from './scale/migrate-short-queues.js';
-import { outputOf, runningMembers, toolSays } from './states.js';
+import { outputOf, peerOf, runningMembers, toolSays } from './states.js';
 
 describe('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
 
@@ -51,10 +51,11 @@ function describeRuns(lab: () => Lab): void {
     for (const queue of ['retry', 'archive']) await scene.fill(queue, 0);
     const uri = `amqp:///${encodeURIComponent(scene.vhost)}`;
     const shovel = { 'src-uri': uri, 'src-queue': 'retry', 'dest-uri': uri, 'dest-queue': 'archive' };
-    await toolSays(scene.host, 'set_parameter', '-p', scene.vhost, 'shovel', 'own', JSON.stringify(shovel));
-    await toolSays(scene.host, 'eval', `${crash}.`);
+    const home = await peerOf(lab(), scene.host);
+    await toolSays(home, 'set_parameter', '-p', scene.vhost, 'shovel', 'own', JSON.stringify(shovel));
+    await toolSays(home, 'eval', `${crash}.`);
     const paused = await operator.run('move-messages', '-p', scene.vhost, 'orders', '--to', 'retry', '--yes');
-    expect(paused.stdout + paused.stderr).toContain(`${scene.host.node} had crashed`);
+    expect(paused.stdout + paused.stderr).toContain(`${home.node} had crashed`);
     expect(paused.stdout + paused.stderr).not.toContain('clear_parameter');
     outputOf('resume', await operator.run('move-messages', 'resume', '--yes'));
     await expect

@@ -8,6 +8,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.js';
 import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.js';
+import { commandToType } from '../../text/advice.js';
 import { haveExpired } from './expiries.js';
 import { type MigrationRun, messagesIn, quorumCountSeconds, sum } from './migration-run.js';
 import { acceptsLoss } from './options.js';
@@ -179,5 +180,6 @@ export const noRoomError = (run: MigrationRun, names: readonly string[]): CheckF
     hint: [
       `To see where they are: ${run.command('status')}`,
       `Let consumers empty the queue or its holding queue, or lift the limit. Then: ${run.command('abort')}`,
+      `To empty a holding queue into a file: ${commandToType('dump-messages', ['QUEUE'], { vhost: run.record.vhost, remove: true, file: 'held.ndjson' })}`,
     ].join('\n'),
   });

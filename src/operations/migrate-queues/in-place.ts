@@ -119,7 +119,7 @@ async function closeVhost(run: MigrationRun): Promise<void> {
   await demandMembers(run, run.isReversible ? anyFault : ['split']);
   // Clients have used the queues since the last attempt.
   if (access === undefined && counted !== undefined && run.isReversible)
-    await run.save({ done: ['prepare'], counted: undefined, held: undefined, retried: true });
+    await run.save({ done: ['prepare'], counted: undefined, held: undefined, returned: undefined, retried: true });
   // A queue can expire as soon as its clients are out, and takes its bindings along.
   if (access === undefined && queues.some(isLeased)) await saveBindings(run, queues.filter(isLeased));
   await renewLeases(run);

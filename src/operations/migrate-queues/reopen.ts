@@ -35,8 +35,10 @@ import { stopShovels } from './shovel-pool.js';
  * Returns sentences about the counts.
  */
 export async function reopen(run: MigrationRun): Promise<readonly string[]> {
-  const { vhost, access, counted, queues, done } = run.record;
-  const holds = mayHold(run.record);
+  const { vhost, access, counted, queues, done, returned } = run.record;
+  const holds = mayHold(run.record) && !(returned && access === undefined);
+  // If the clean-up still finds a held message, the next abort returns it.
+  if (returned) await run.save({ returned: undefined });
   run.isReopening = true;
   let isWhole = !holds || run.isReversible;
   let counts: readonly string[] = [];
@@ -61,6 +63,7 @@ export async function reopen(run: MigrationRun): Promise<readonly string[]> {
     await run.always('let-in', async () => {
       await letIn(run);
       if (holds) await returnLeased(run);
+      if (counted !== undefined && !run.record.aborting) await run.save({ returned: true });
     });
   } catch (error) {
     if (isWhole) await letInAfter(error, run);
@@ -118,7 +121,7 @@ export async function letInAfter(error: unknown, run: MigrationRun): Promise<voi
   } finally {
     await restoreAccess(run);
     run.warn(
-      `clients may use ${access.vhost} again, but messages may remain in holding queues. To return them${run.record.aborting ? ', repeat' : ''}: ${run.command('abort')}`,
+      `clients may use ${access.vhost} again, but messages may remain in holding queues. So may new ones for a queue that was down. To return them${run.record.aborting ? ', repeat' : ''}: ${run.command('abort')}`,
     );
   }
 }

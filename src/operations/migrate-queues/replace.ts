@@ -137,7 +137,10 @@ export async function restoreQueues(
     queues.filter(({ name }) => !present.has(name)),
     (queue) => declarePlanned(run, queue, argumentsOf(queue)),
   );
-  await renewLeases(run, queues);
+  await renewLeases(
+    run,
+    queues.filter(({ name }) => !isSilent(present, name)),
+  );
   const [names, current] = await Promise.all([listExchangeNames(api, vhost), explicitBindings(run, vhost)]);
   const exchanges = new Set(names);
   // A relay that nothing is bound to is only prepared.

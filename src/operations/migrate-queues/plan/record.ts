@@ -52,6 +52,8 @@ export interface Migration {
   readonly held?: readonly number[] | undefined;
   /** An earlier attempt has let the clients in again, and may have left messages held. */
   readonly retried?: true;
+  /** A failed attempt has returned all messages, so an abort need not touch the queues. */
+  readonly returned?: true | undefined;
   /** Messages that went missing in such attempts. */
   readonly missingBefore?: number;
   /** Present from the first deletion on. It names the empty quorum queues whose deletion may be incomplete. */

@@ -67,21 +67,21 @@ function lockOutLosses(
 ): readonly RunFinding[] {
   const consumed = new Set(vhost.consumers.map(({ queue }) => queue?.name));
   const policyOf = (queue: Queue) => policyDefinitionOf(queue, vhost, version);
-  const deliversOnce = (queue: Queue) =>
-    queue.type === 'quorum' && deliveryLimitOf(queue, policyOf(queue), version) === 0;
+  const limit = (queue: Queue) => deliveryLimitOf(queue, policyOf(queue), version) ?? Number.POSITIVE_INFINITY;
   const inUse = vhost.queues.filter(({ name, messages }) => consumed.has(name) || (held.has(name) && messages !== 0));
   const bystanders = inUse.filter((queue) => !held.has(queue.name) && !queue.exclusive && !queue.auto_delete);
   const shortTtl = 1000 * Math.max(60, 3 * seconds);
   return [
     ...about(
       'blocker',
-      inUse.filter((queue) => held.has(queue.name) && deliversOnce(queue)),
-      'the delivery limit is 0, so unacknowledged messages are dropped or dead-lettered when clients are disconnected or the move is interrupted',
+      // The lock-out, the death of a shovel's node and the end of its successor each count as a delivery.
+      inUse.filter((queue) => held.has(queue.name) && limit(queue) < 3),
+      'the delivery limit is below 3, so unacknowledged messages can be dropped or dead-lettered when clients are disconnected or the move is interrupted',
       'Let consumers empty these queues, and then stop them.',
     ).map((found): RunFinding => ({ ...found, override: 'message-loss' })),
     ...about(
       'warning',
-      bystanders.filter(deliversOnce),
+      bystanders.filter((queue) => limit(queue) === 0),
       'other queues have the delivery limit 0, and drop or dead-letter their unacknowledged messages when clients are disconnected',
       'Stop their consumers first.',
     ),
