@@ -1,7 +1,10 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { lockParameter, planParameter } from '../../src/cluster/runs/lock-record.js';
 import { NewerRecord, UnreadableRecord } from '../../src/cluster/runs/stored-version.js';
 import { Locked } from '../../src/errors.js';
+import { recordedRuns } from '../../src/runs/records/journal.js';
 import { expectGone, fourth, mq1, mq2, mq3, mq4, open } from './remove-node-scene.js';
 import { broken, openIncident } from './simulation/incidents.js';
 import { crash, startBroker } from './simulation/machine.js';
@@ -151,4 +154,23 @@ it('a take-over refuses the plan of a newer rabbitctl before any write', async (
   const before = new Map(parameters);
   expect((await scene.use('resume --take-over', {}, scene.other)).error).toBeInstanceOf(NewerRecord);
   expect(parameters).toEqual(before);
+});
+
+it.each(['applications.json', 'consumers.json'])('a newer %s is refused before any write', async (name) => {
+  const scene = openRun({ kind: 'restart' });
+  await scene.use('run', { interruptedIn: 'gate' });
+  const stored = () => [new Map(scene.world.parameters), recordedRuns(scene.one.stateDirectory)];
+  const before = stored();
+  for (const { directory } of recordedRuns(scene.one.stateDirectory))
+    writeFileSync(join(directory, name), '{"version":2}');
+  for (const action of ['resume', 'abort'] as const)
+    expect((await scene.use(action)).error).toBeInstanceOf(NewerRecord);
+  expect(stored()).toEqual(before);
+});
+
+it('a resumed stop-cluster stops a node that was started during its pause', async () => {
+  const scene = openRun({ kind: 'stop-cluster', overrides: [] });
+  await scene.use('run', { killedIn: 'verify' });
+  for (const node of scene.world.nodes) startBroker(scene.world, node);
+  expect((await scene.use('resume')).code, endedOf(scene)).toBe(0);
 });

@@ -134,6 +134,14 @@ export const stopCluster: Procedure = {
       verdicts: nothingToDo ? warnings : [...doubts, ...verdicts, ...warnings],
     };
   },
+  // Someone may have started a stopped node while the run was paused.
+  inOrder: async ({ plan, members }, progress) => {
+    for (const { name, service } of members) {
+      const probe = progress.get(name) === 'done' ? await service.probe().catch(asUnknown) : undefined;
+      if (probe !== undefined && !isDown(probe)) progress.set(name, 'to-do');
+    }
+    return plan.nodes;
+  },
   before: async (engine) => {
     // A partly stopped cluster gives an incomplete export.
     if (engine.plan.nodes.every(({ standing }) => standing === 'to-do')) await saveInitialDefinitions(engine);

@@ -197,7 +197,7 @@ export function stateDirectory(env: Readonly<Record<string, string | undefined>>
   return join(env.XDG_STATE_HOME || join(homeDirectory(env), '.local/state'), 'rabbitctl');
 }
 
-const runDirectory = (state: string, run: string): string => join(state, 'runs', run);
+export const runDirectory = (state: string, run: string): string => join(state, 'runs', run);
 
 /** Returns an id such as `20261125-071500-a1b2`. It sorts by time (UTC) and is used in systemd unit names. */
 export function newRunId(now: number): string {

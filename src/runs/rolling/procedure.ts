@@ -47,7 +47,7 @@ async function reviveIfItRuns({ context, mark }: TurnFailure<NodeFacts>, inspect
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     context.warn(`${member.name} may still be drained, and could not be revived: ${error.message}`);
-    return nodeConditions['verify-drain'];
+    return nodeConditions[context.state === 'drain' ? 'drain' : 'verify-drain'];
   }
 }
 

@@ -16,6 +16,7 @@ import {
   withProgress,
 } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
+import { refuseNewerNotes } from '../steps/application-notes.js';
 import { nothingChanged, withChangedOptions } from './changed-options.js';
 import { claimWithLock, claimWithoutLock } from './status.js';
 import { withLocalPaths } from './this-system.js';
@@ -44,8 +45,13 @@ export async function findResumableRun(
 ): Promise<ResumableRun> {
   const { cluster, stateDirectory } = console;
   const { names, held } = await spec.lock.read(cluster);
-  const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) =>
-    withLocalPaths(spec, withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed));
+  const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) => {
+    if (recorded !== undefined) refuseNewerNotes(stateDirectory, recorded.run, plan);
+    return withLocalPaths(
+      spec,
+      withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed),
+    );
+  };
   if (held === undefined) {
     if (adopted !== undefined) return { spec, run: newRunId(console.clock.now()), plan: adopted };
     const recorded = unfinishedRun(stateDirectory, spec, { cluster: cluster.name, members: names });

@@ -1,12 +1,13 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Usage } from '../../checks/applications/usage.js';
-import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
+import { checkStored, NewerRecord, storedVersion } from '../../cluster/runs/stored-version.js';
 import { DataError } from '../../errors.js';
 import { fileError } from '../../system/file-error.js';
 import { makePrivateDirectory } from '../../system/make-folder.js';
 import type { Engine } from '../engine/engine.js';
-import { writeAtomically } from '../records/journal.js';
+import { runDirectory, writeAtomically } from '../records/journal.js';
+import type { Plan } from '../records/plan.js';
 
 /** What a run has noted about the applications. It is stored beside the journal, and the parts of a way share it. */
 export interface ApplicationNotes {
@@ -49,5 +50,19 @@ export function writeNotes(file: string, notes: object): void {
   }
 }
 
-const fileOf = ({ file, plan, run }: Engine): string =>
-  file(join('..', basename(plan.options.partOf?.run ?? run), 'applications.json'));
+/** Throws NewerRecord, before a continued run writes anything. Other faults stop only the step that needs the notes. */
+export function refuseNewerNotes(state: string, run: string, plan: Plan): void {
+  for (const name of [nameOf({ run, plan }), consumersFile]) {
+    try {
+      readNotes(join(runDirectory(state, run), name));
+    } catch (error) {
+      if (error instanceof NewerRecord) throw error;
+    }
+  }
+}
+
+export const consumersFile = 'consumers.json';
+
+const fileOf = (engine: Engine): string => engine.file(nameOf(engine));
+const nameOf = ({ plan, run }: Pick<Engine, 'plan' | 'run'>): string =>
+  join('..', basename(plan.options.partOf?.run ?? run), 'applications.json');

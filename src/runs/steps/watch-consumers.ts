@@ -18,7 +18,7 @@ import { asUnknown } from '../../errors.js';
 import { andMore } from '../../text/first-few.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
-import { readNotes, writeNotes } from './application-notes.js';
+import { consumersFile, readNotes, writeNotes } from './application-notes.js';
 import {
   awaitCancelled,
   awaitConsumers,
@@ -34,7 +34,7 @@ interface ConsumerNotes extends Exposure {
   readonly stage: 'drain' | 'stop' | 'reconnected';
 }
 
-const fileOf = (engine: Engine): string => engine.file('consumers.json');
+const fileOf = (engine: Engine): string => engine.file(consumersFile);
 
 function save(engine: Engine, exposure: Exposure | undefined, stage: ConsumerNotes['stage']): void {
   if (exposure?.consumers.length) writeNotes(fileOf(engine), { ...exposure, version: 1, stage });
