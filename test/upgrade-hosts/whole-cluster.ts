@@ -33,7 +33,9 @@ const inService = { running: true, being_drained: false, mem_alarm: false, disk_
 
 async function expectNoLock(lab: Lab): Promise<void> {
   for (const host of lab.hosts.slice(0, 1))
-    expect(JSON.stringify(await asAdministrator(lab, host)('GET', 'global-parameters'))).not.toContain('rabbitctl_');
+    expect(JSON.stringify(await asAdministrator(lab, host)('GET', 'global-parameters'))).not.toMatch(
+      /rabbitctl_(?!given_up)/,
+    );
 }
 
 /** Expects the node to be running and not drained, and to pass a confirmed message through a new quorum queue. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LabHost } from '../../lab/lab-host.js';
 import { until } from '../../lab/until.js';
 import { installedOn, publishVersions } from '../cluster-of-lab.js';
@@ -49,6 +50,7 @@ export const addNode: Operation = {
   changesHosts: true,
 };
 
+/** Its `leave` and `forget` are the steps of `remove-node`. */
 export const replaceNode: Operation = {
   ...onNodes(({ third, spare }) => `replace-node ${third.node} ${spare.node}`),
   risky: {
@@ -61,19 +63,52 @@ export const replaceNode: Operation = {
   changesHosts: true,
 };
 
+async function loseData(host: LabHost): Promise<void> {
+  await host.killBroker();
+  await host.run(['find', '/var/lib/rabbitmq/mnesia', '-mindepth', '1', '-delete']);
+}
+
 /** The third node has come back without its data. */
 export const repairNode: Operation = {
-  ...onNodes(async ({ third }) => {
-    await third.killBroker();
-    await third.run(['find', '/var/lib/rabbitmq/mnesia', '-mindepth', '1', '-delete']);
+  ...onNodes(async ({ third, isMnesia }) => {
+    await loseData(third);
+    // Khepri's leader would break the first boot of a node that it can reach.
+    if (!isMnesia) await third.run(['rm', '/var/lib/rabbitmq/.erlang.cookie']);
     await third.startBroker();
-    return `repair-node ${third.node}`;
+    return `repair-node ${third.node} --sync-cookie`;
   }),
   risky: {
+    shrink: { kill: 'leader 4.2', partition: 'leader pause_minority' },
     forget: { kill: 'leader 4.3', partition: 'leader autoheal' },
     'set-aside': { kill: 'asked ignore', partition: 'third 4.3' },
     grow: { kill: 'third autoheal', partition: 'third 4.2' },
   },
+};
+
+/** Only one broker is left to fail, and nothing can be split. */
+export const recoverSurvivor: Operation = {
+  ...onNodes(async (scene) => {
+    const { asked, leader, third } = scene;
+    scene.witness = asked;
+    // The survivor needs a moment to get the last confirmed messages.
+    await sleep(2000);
+    await Promise.all([leader, third].map(loseData));
+    return `repair-node ${asked.node} --gone ${leader.node},${third.node} --allow-lost-majority`;
+  }),
+  risky: {},
+  others: { 'stand-alone': { kill: 'asked 4.2' } },
+  members: ({ asked }) => [asked],
+  isQuiet: true,
+  changesHosts: true,
+};
+
+export const stopNode: Operation = {
+  ...onNodes(({ third }) => `stop-node ${third.node}`),
+  isNoRun: true,
+  risky: {},
+  others: { stop: { kill: 'leader 4.3' } },
+  afterwards: async (_, { text }) => assert.match(text, /would be unavailable without/),
+  expectDone: async () => assert.fail('it stopped the second of three nodes'),
 };
 
 export const drainNode: Operation = {
@@ -131,7 +166,27 @@ export const coldBackup: Operation = {
   expectDone: async ({ file }) => assert(existsSync(join(file, 'manifest.json')), 'the backup has no manifest'),
 };
 
-/** `restore --data` works while no broker runs, so none can fail. */
+/** No broker runs, so only a machine can fail. The messages exist only in the backup. */
+export const restoreData: Operation = {
+  ...onNodes(async (scene) => {
+    await scene.terminal.succeed(`rabbitctl backup ${scene.file} --cold`);
+    await scene.ask('DELETE', `queues/${scene.vhost}/orders/contents`);
+    await scene.terminal.succeed('rabbitctl stop-cluster');
+    return `restore ${scene.file} --data`;
+  }),
+  isNoRun: true,
+  isQuiet: true,
+  risky: {},
+  others: { 'put-data/midway': { 'cut-ssh': 'third pause_minority' } },
+  isMidway: async ({ asked }) => (await asked.run(['ls', '/var/lib/rabbitmq'])).stdout.includes('.before-'),
+  afterwards: async (scene, first) => {
+    const repeats = first.text.includes('Repeat the command');
+    const said = repeats ? await scene.terminal.succeed(`rabbitctl restore ${scene.file} --data`) : first;
+    await typesNext(/ start-cluster/)(scene, said);
+  },
+  changesHosts: true,
+};
+
 export const restoreDefinitions: Operation = {
   ...onNodes(async (scene) => {
     await scene.declare('restored', 'quorum');

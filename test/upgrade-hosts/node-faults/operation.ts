@@ -40,7 +40,7 @@ export interface Operation {
   elsewhere?(scene: Scene, said: Said): Promise<readonly number[]>;
   /** The members after "Done", if they change. */
   members?(scene: Scene): readonly LabHost[];
-  /** A command without states and `resume`. Its rows name the state `move`. */
+  /** A command without states and `resume`. The state in its rows is only a label. */
   readonly isNoRun?: true;
   /** No client publishes during the run, because its counts are judged. */
   readonly isQuiet?: true;

@@ -26,6 +26,7 @@ const waiting: readonly StateName[] = [
   'await-quorum',
   'await-catchup',
   'await-sync',
+  'stop-app',
   'verify',
 ];
 export const limits = (seconds: number): string =>
@@ -80,6 +81,7 @@ async function play(strike: Strike, judge: Judge): Promise<void> {
   await mendPartition(scene);
   for (let tries = 0, next: string | undefined; !operation.isNoRun && !isOver(said); tries++) {
     assert(tries < 3, `the printed commands do not end the run: ${said.lastWords}`);
+    if (tries > 0) await mendPartition(scene);
     const repair = tries > 0 && adviceIn(said.lastWords, repairs);
     if (repair) await terminal.type(repair);
     next = wayOut(said, row.ending, next);
@@ -125,12 +127,13 @@ export async function typeUntilFault(strike: Strike, line: string): Promise<{ ru
 }
 
 /** Ends the fault, and gives the victim time to return. It may need a repair or the resumed run, so it is judged later. */
-export async function heal(scene: Scene, { fault, victim: role }: Row): Promise<void> {
+export async function heal(scene: Scene, { fault, victim: role, operation }: Row): Promise<void> {
   const victim = scene[role];
   await faults[fault].heal(victim, scene);
   scene.terminal.note('HEALED');
   if (fault !== 'kill' && fault !== 'partition') return;
   const isSettled = async () => {
+    if (operation.stopsAll && !(await answers(scene.witness))) return true;
     if (await isSplit(scene)) return scene.cluster === 'ignore';
     const listed = (await scene.nodes()).find(({ name }) => name === victim.node);
     if (listed === undefined) return true;

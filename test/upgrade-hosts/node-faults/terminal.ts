@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { commandLinesIn } from '../../cli/example-words.js';
 import { Operator } from '../../hosts/operator.js';
 import type { Lab } from '../../lab/lab.js';
@@ -61,9 +62,10 @@ export class Terminal {
     return { code, text: lines.join('\n'), lastWords: lines.slice(Math.max(0, outcome)).join('\n') };
   }
 
-  /** Throws unless the command succeeds. */
+  /** Throws unless the command succeeds. A blocked one gets a second try, because statistics lag. */
   async succeed(line: string): Promise<Said> {
-    const said = await this.type(line);
+    let said = await this.type(line);
+    if (said.code === 69) said = await sleep(5000).then(() => this.type(line));
     if (said.code !== 0) throw new Error(`${line} ended with ${said.code}: ${said.lastWords.slice(-300)}`);
     return said;
   }
