@@ -143,7 +143,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
 }
 
 /**
- * Finds the broker on its machine. Throws Locked if a run holds the cluster lock and does not allow this start, and
+ * Finds the broker on its machine. Throws Locked if a run holds the cluster lock and does not allow this action, and
  * CheckFailed if the process cannot be identified.
  */
 async function findBroker(
@@ -174,7 +174,9 @@ async function findBroker(
       return undefined;
     },
   );
-  if (held !== undefined && !(action === 'start' && mayStartDuringRun(held, name))) throw lockedBy(held);
+  // Only a restart ends a partition without a majority, and the run waits for that.
+  const helpsRun = async () => action === 'start' || (await diagnoseNode(cluster, name))?.cause === 'partitioned';
+  if (held !== undefined && !(mayStartDuringRun(held, name) && (await helpsRun()))) throw lockedBy(held);
   const probe = await member.service.probe();
   const hint = `Specify the command that ${action}s it: ${action === 'start' ? commandToType('start-node', [name], { 'start-command': 'COMMAND' }) : commandToType('stop-node', [name], { 'stop-command': 'COMMAND' })}`;
   const { name: machine, container } = member.node.host;

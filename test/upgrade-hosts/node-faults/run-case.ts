@@ -27,6 +27,7 @@ const waiting: readonly StateName[] = [
   'await-catchup',
   'await-sync',
   'stop-app',
+  'forget',
   'verify',
 ];
 export const limits = (seconds: number): string =>
@@ -104,7 +105,7 @@ async function keepEvidence({ terminal, lab }: Scene): Promise<void> {
 }
 
 const isOver = ({ code }: Said) => code === 0 || code === 76;
-const repairs = / (repair-node|start-node|stop-node) (?!resume|abort|status)| revive/;
+const repairs = / (repair-node|start-node|stop-node) (?!.*(resume|abort|status))| revive/;
 
 /** The printed `resume` or `abort`. The other one serves if the run offers no choice. */
 export const wayOut = ({ lastWords }: Said, ending: Row['ending'], earlier?: string): string =>
@@ -156,6 +157,9 @@ async function isSplit(scene: Scene): Promise<boolean> {
 async function mendPartition(scene: Scene): Promise<void> {
   if (!(await isSplit(scene))) return;
   const { text } = await scene.terminal.type('rabbitctl health');
+  const restart = /Only if you give up.*\n +(rabbitctl stop-node .*)\n +(rabbitctl start-node .*)/.exec(text);
+  for (const line of restart?.slice(1) ?? []) await scene.terminal.succeed(line);
+  if (restart) return;
   const repair = adviceIn(text, repairs) ?? assert.fail('health advises nothing against the partition');
   const said = await scene.terminal.type(repair);
   if (said.code === 0) return;
