@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { visibleVhosts } from '../cluster/visibility.js';
+import { requireOpenVhost, visibleVhosts } from '../cluster/visibility.js';
 import { CliError, Interrupted } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
@@ -26,14 +26,14 @@ export async function warnIfVhostMissing(
     const { names, onlyFor } = tool
       ? { names: await vhostsByTool(instance, tool.node) }
       : await visibleVhosts(cluster.api);
-    if (names.includes(vhost)) return;
+    if (names.includes(vhost)) return tool ? undefined : await requireOpenVhost(cluster.api, vhost);
     const doubt = onlyFor === undefined ? '' : `, or user "${onlyFor}" has no access to it`;
     const meant = nearest(vhost, names);
     const next = meant === undefined ? `To list them: ${commandToType('list_vhosts')}` : `Did you mean "${meant}"?`;
     warn(`virtual host "${vhost}" does not exist${doubt}. ${next}`);
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    warn(`could not check that virtual host "${vhost}" exists: ${error.message}`);
+    warn(`could not check virtual host "${vhost}": ${error.message}`);
   }
 }
 

@@ -27,7 +27,7 @@ export class Run {
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
   #rowsPrinted = false;
-  /** Also true for rows that are not streamed. */
+  /** Also true for rows that are not streamed, or that --filter removes. */
   #hasRows = false;
 
   constructor(invocation: Invocation) {
@@ -120,7 +120,12 @@ export class Run {
     const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     try {
-      return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
+      const result = await resultOf(instance, this.#invocation);
+      this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
+      const tracked = notifyOnRows(result, () => {
+        this.#hasRows = true;
+      });
+      return await applyListOptions(tracked, this.#listOptions);
     } catch (error) {
       const reason = this.#fallbackReason(error);
       if (reason === undefined) throw await withOldVersionHint(error, node);
@@ -171,10 +176,8 @@ export class Run {
       return plan.print(result, node === undefined ? {} : { node: node.name });
     }
     const printsTerms = result.kind === 'rows' || result.kind === 'value';
-    this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
     const tracked = notifyOnRows(result, () => {
       this.#rowsPrinted = true;
-      this.#hasRows = true;
     });
     if (plan.isCsv) return plan.print((await import('./csv-controls.js')).escapeCsvControls(tracked, instance), {});
     if (!plan.needsOtp || !printsTerms) return plan.print(tracked, {});

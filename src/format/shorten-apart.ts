@@ -26,7 +26,8 @@ export function widthApart(texts: readonly string[]): number {
   let [low, high] = [1, different.reduce((widest, text) => Math.max(widest, displayWidth(text)), 1)];
   while (low < high) {
     const width = Math.floor((low + high) / 2);
-    if (new Set(different.map((text) => shorten(text, width))).size === different.length) high = width;
+    const seen = new Set<string>();
+    if (different.every((text, index) => seen.add(shorten(text, width)).size > index)) high = width;
     else low = width + 1;
   }
   return high;

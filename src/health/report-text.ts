@@ -24,7 +24,12 @@ export function reportText(report: HealthReport, colour: boolean): string {
     noteLines(report),
     passed.length === 0
       ? []
-      : [paint(paragraph(`${counted(passed.length, 'check')} passed: ${passed.join(', ')}`), 'faint')],
+      : [
+          paint(
+            `${counted(passed.length, 'check')} passed: ${passed.slice(0, 4).join(', ')}${passed.length > 4 ? ', …' : ''}`,
+            'faint',
+          ),
+        ],
     undetectableLines(report, paint),
     notChecked.length === 0 ? [] : ['not checked', ...notCheckedLines(notChecked)],
   ];
@@ -62,12 +67,13 @@ function undetectableLines(report: HealthReport, paint: Paint): readonly string[
   ].map((line) => paint(line, 'faint'));
 }
 
-function heading({ cluster, level, nodes, findings, notChecked }: HealthReport, paint: Paint): string {
+function heading({ cluster, level, nodes, findings, notes = [], notChecked }: HealthReport, paint: Paint): string {
   const running = nodes.filter((node) => node.running).length;
   const count = (wanted: HealthFinding['level']) => findings.filter((finding) => finding.level === wanted).length;
   const found = [
     ...(count('critical') > 0 ? [`${count('critical')} critical`] : []),
     ...(count('warning') > 0 ? [counted(count('warning'), 'warning')] : []),
+    ...(notes.length > 0 ? [counted(notes.length, 'note')] : []),
     ...(notChecked.length > 0 ? [`${notCheckedNames(notChecked).length} not checked`] : []),
   ];
   const word = paint(level, tones[level]);

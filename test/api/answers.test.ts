@@ -85,7 +85,7 @@ describe('answers', () => {
     expect(none.error).toBeInstanceOf(LoginRefused);
     expect(none.error).toMatchObject({
       credentialsGiven: false,
-      hint: expect.stringMatching(/only from the node’s own machine.*--username.*--password-file/),
+      hint: expect.stringMatching(/--username.*--password-file.*only from the node’s own machine/s),
     });
     const given = await refused(401, fromFar, { username: 'guest' });
     expect(given.error).toBeInstanceOf(LoopbackOnly);

@@ -239,7 +239,7 @@ it('reports a response that is not a list as a server error, without a stack tra
 it.each([
   ['exists', [{ name: 'shop' }], /^$/],
   ['is not listed', [], /^Warning: virtual host "shop" does not exist, or user "ann" has no access to it/],
-  ['cannot be checked', 500, /^Warning: could not check that virtual host "shop" exists: .*500/],
+  ['cannot be checked', 500, /^Warning: could not check virtual host "shop": .*500/],
 ])('an empty list succeeds if its virtual host %s', async (_, vhosts, warning) => {
   const { url } = await broker({ 'GET whoami': { name: 'ann', tags: ['management'] }, 'GET vhosts': vhosts });
   const ran = await run(['--url', url, '--api-only', 'list_bindings', '-p', 'shop', '-o', 'json']);

@@ -50,7 +50,8 @@ describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, t
     outputOf('compose', await engine.docker('compose', '-f', path('compose.yaml'), ...argv));
   const becomesHealthy = () =>
     vi.waitFor(
-      async () => expect(await answer('health', '--skip', 'disk')).toMatch(/^mq: ok, 3 of 3 nodes run\n/),
+      async () =>
+        expect(await answer('health', '--skip', 'disk')).toMatch(/^mq: ok, 3 of 3 nodes run(, \d+ notes?)?\n/),
       poll,
     );
   const runningPlugins = () => answer('-n', 'mq1', 'plugins', 'list', '--enabled');

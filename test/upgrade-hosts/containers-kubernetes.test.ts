@@ -25,7 +25,7 @@ withContainerLab('kubernetes', 'the StatefulSet of the manual', (lab) => {
     const asOps = 'export KUBECONFIG=$PWD/ops.kubeconfig\n';
     expect((await lab().type(`${asOps}kubectl -n shop get statefulsets`)).stderr).toContain('Forbidden');
     const printed = await type(`${asOps}${block('rabbitctl backup')}rabbitctl support-bundle bundle.tar.gz`);
-    expect(printed).toMatch(/^shop: ok, 3 of 3 nodes run$/m);
+    expect(printed).toMatch(/^shop: ok, 3 of 3 nodes run(, \d+ notes?)?$/m);
     expect(printed.match(/No check failed/g)).toHaveLength(3);
     expect(printed).not.toMatch(machineWords);
     expect((await type('tar -xzOf bundle.tar.gz')).match(/Server startup complete/g)?.length).toBeGreaterThanOrEqual(3);

@@ -23,7 +23,7 @@ export const awaitHealthy = (lab: ContainerLab, nodes = 3): Promise<boolean> =>
     'health to pass',
     async () => {
       const { stdout } = await lab.type('rabbitctl health');
-      if (stdout.startsWith(`shop: ok, ${nodes} of ${nodes} nodes run\n`)) return true;
+      if (new RegExp(`^shop: ok, ${nodes} of ${nodes} nodes run(, \\d+ notes?)?\n`).test(stdout)) return true;
       throw new Error(stdout);
     },
     { seconds: 300, every: 5000 },
