@@ -9,7 +9,7 @@ import type { JobState, Launcher } from '../../src/ssh/launcher.js';
 import { systemdLauncher } from '../../src/ssh/launcher.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import type { LabHost } from '../lab/lab-host.js';
-import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
+import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
@@ -127,7 +127,7 @@ describe.each(suites)('apt of $suite', ({ suite, later, prefix }) => {
     });
 
     test('installs a later release with its Erlang, and rolls both back without a repository', async () => {
-      const version = await apt.candidate(later === 'forky' ? '4.3.6' : '3.10.8');
+      const version = await apt.candidate(later === 'forky' ? await forkyVersion() : '3.10.8');
       const changes = await apt.changes(version);
       expect(changes.map(({ name }) => name)).toContain('erlang-base');
       expect((await apt.stage(version))?.names.join() ?? '').not.toMatch(/erlang|rabbitmq/);

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { typeAdvice, typeLine } from '../hosts/typed-lines.js';
 import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { findLab, type Lab, upLab } from '../lab/lab.js';
+import { forkyVersion } from '../lab/packages.js';
 import { repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr as report } from '../lab/report.js';
 import { until } from '../lab/until.js';
@@ -14,10 +15,11 @@ import { Applications } from './company/applications.js';
 import { buildCluster } from './company/cluster.js';
 import { gapLimit, migrationGapLimit } from './traffic-through.js';
 
-const way = '--to 4.3.6 --via auto --migrate-queues --khepri';
+const newest = await forkyVersion();
+const way = `--to ${newest} --via auto --migrate-queues --khepri`;
 const busyQueues = ['orders', 'orders.retry', 'payments', 'audit', 'celery'];
 const lacking = labUnavailable() ?? repackUnavailable('3.13');
-const title = `a company goes from 3.13.7 to 4.3.6${lacking ? `: skipped, this machine ${lacking}` : ''}`;
+const title = `a company goes from 3.13.7 to 4.3${lacking ? `: skipped, this machine ${lacking}` : ''}`;
 
 describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
   let lab: Lab;
@@ -85,7 +87,7 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     let plan = '';
     const planAgain = async () => (plan = await type(`rolling-upgrade plan ${way}`, 69));
     await expect.poll(planAgain, { timeout: 300_000 }).toContain('global_qos = false');
-    expect(plan).toContain("transient_nonexcl_queues is in use: Debian's package of 4.3.6 permits it");
+    expect(plan).toContain(`transient_nonexcl_queues is in use: Debian's package of ${newest} permits it`);
     // The commands of the other way write the same file.
     await typeAdvice(lab, plan.replace(/- Keep it\..*?- Deny it/s, ''), /90-.*\.conf/);
   });
@@ -93,18 +95,18 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
   test('stage 3: the plan corrects the boot file, and asks for consent to lose the retained message', async () => {
     await expectWorkingApplications();
     const plan = await type(`rolling-upgrade plan ${way}`, 69);
-    expect(plan).toMatch(/definitions\.json, which would keep 4\.3\.6 from starting.*\n.*policy ha in shop/);
+    expect(plan).toMatch(/definitions\.json, which would keep 4\.3\.\d+ from starting.*\n.*policy ha in shop/);
     expect(plan).toMatch(/rabbit@bo1 has 1 retained message\n.*\n +--allow-retained-loss/);
     expect(plan).toMatch(/! dead-letters: .*orders\.retry in shop/);
     await typeAdvice(lab, plan, /corrected-/);
   });
 
-  test('stage 4: one command reaches 4.3.6', async () => {
+  test('stage 4: one command reaches 4.3', async () => {
     await expectWorkingApplications();
     const output = await whileServing(migrationGapLimit, () =>
       type(`rolling-upgrade ${way} --allow-retained-loss --skip-trial --yes`),
     );
-    expect(output).toContain('all steps are done, and the nodes run 4.3.6');
+    expect(output).toContain(`all steps are done, and the nodes run ${newest}`);
   });
 
   test('stage 5: the nodes restart once more', async () => {

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { typeLine } from '../hosts/typed-lines.js';
 import { labUnavailable } from '../lab/debian-packages.js';
 import { findLab, type Lab, upLab } from '../lab/lab.js';
+import { forkyVersion } from '../lab/packages.js';
 import { repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr as report } from '../lab/report.js';
 import { until } from '../lab/until.js';
@@ -14,8 +15,9 @@ import { Applications, companyFlows, frameworkFlows, frameworkVhosts, lateFlows 
 import { addVhosts, buildCluster } from './frameworks/cluster.js';
 import { Operator } from './frameworks/operator.js';
 
+const newest = await forkyVersion();
 const lacking = labUnavailable() ?? repackUnavailable('3.13');
-const title = `the frameworks go from 3.13.7 to 4.3.6${lacking ? `: skipped, this machine ${lacking}` : ''}`;
+const title = `the frameworks go from 3.13.7 to 4.3${lacking ? `: skipped, this machine ${lacking}` : ''}`;
 const flows = [...companyFlows, ...frameworkFlows];
 const now = () => Date.now() / 1000;
 
@@ -41,7 +43,7 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
     lab = found ?? (await upLab({ suite: '3.13', hosts: 3, prefix: 'story', report }));
     ownLab = found ? undefined : lab;
     applications = new Applications(lab);
-    operator = new Operator(lab, 'rabbitctl rolling-upgrade --to 4.3.6 --via auto --migrate-queues --khepri');
+    operator = new Operator(lab, `rabbitctl rolling-upgrade --to ${newest} --via auto --migrate-queues --khepri`);
   });
   beforeEach(({ skip, onTestFailed }) => {
     skip(hasFailed, 'an earlier stage failed');
@@ -109,10 +111,10 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
     await operator.removeBlockers('frameworks');
   });
 
-  test('stage 5: one command reaches 4.3.6', async () => {
+  test('stage 5: one command reaches 4.3', async () => {
     startAll();
     expect(await idle(flows)).toEqual([]);
-    expect(await operator.upgrade(restartAll)).toContain('the nodes run 4.3.6');
+    expect(await operator.upgrade(restartAll)).toContain(`the nodes run ${newest}`);
   });
 
   test('stage 6: the nodes restart once more, and then the applications', async () => {

@@ -10,7 +10,7 @@ import { installMissing } from '../lab/debian-packages.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { rabbitVersionAt } from '../lab/management.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
+import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.js';
 import { reportToStderr } from '../lab/report.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
@@ -30,11 +30,14 @@ const moved = [
 const stream = { name: 'log', count: 5, arguments: { 'x-queue-type': 'stream' } };
 
 withOwnLab({ suite: '3.13', hosts: 2, prefix: 'hom' }, 'docs/move-to-another-cluster.md', (lab) => {
-  test('moves every message from 3.13.7 to 4.3.6', { timeout: 1_200_000 }, async ({ onTestFinished }) => {
+  test('moves every message from 3.13.7 to 4.3', { timeout: 1_200_000 }, async ({ onTestFinished }) => {
     const [blue, green] = lab().hosts as [LabHost, LabHost];
     await installMissing(['jq'], reportToStderr);
     await installNewest(lab(), green);
-    expect([await rabbitVersionAt(blue.address), await rabbitVersionAt(green.address)]).toEqual(['3.13.7', '4.3.6']);
+    expect([await rabbitVersionAt(blue.address), await rabbitVersionAt(green.address)]).toEqual([
+      '3.13.7',
+      await forkyVersion(),
+    ]);
     await fill(lab(), blue);
     const clusters = Object.entries({ blue, green }).map(
       ([name, { node, address }]) =>
@@ -102,7 +105,7 @@ withOwnLab({ suite: '3.13', hosts: 2, prefix: 'hom' }, 'docs/move-to-another-clu
 const connectApplication = ({ address }: LabHost) =>
   connect({ hostname: address, username: 'shop-app', password: 'secret', vhost: 'shop' });
 
-/** Makes the host a blank node of 4.3.6. */
+/** Makes the host a blank node of 4.3. */
 async function installNewest(lab: Lab, host: LabHost): Promise<void> {
   await publish(lab, [...(await presentPackages('4.2')), ...(await packagesOf('trixie', 'forky'))]);
   await host.stopBroker();

@@ -3,7 +3,7 @@ import type { RunEvent } from '../../src/runs/records/event.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { runningMembers, toolSays } from '../hosts/states.js';
 import type { LabHost } from '../lab/lab-host.js';
-import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
+import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
 import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
@@ -51,7 +51,7 @@ withLab('trixie', 'a run that is refused', (lab) => {
   test('4.0 → 4.3: names the supported path and the override', async () => {
     undo.push(() => publishAll());
     await publishAll(...(await packagesOf('trixie', 'forky')));
-    const [blocker] = fromCheck('path', await refused('4.3.6'));
+    const [blocker] = fromCheck('path', await refused(await forkyVersion()));
     expect(blocker?.message).toContain('4.0 → 4.2 → 4.3');
     expect(blocker?.override).toBe('unsupported-path');
   });

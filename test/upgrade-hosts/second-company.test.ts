@@ -7,15 +7,16 @@ import { expect, onTestFinished, test } from 'vitest';
 import { typeLine } from '../hosts/typed-lines.js';
 import { installMissing, installWithoutStarting, labUnavailable } from '../lab/debian-packages.js';
 import { findLab, type Lab, upLab } from '../lab/lab.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
+import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.js';
 import { repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr as report } from '../lab/report.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { Applications } from './second-company/applications.js';
 
+const newest = await forkyVersion();
 const lacking = labUnavailable() ?? repackUnavailable('3.13');
-const title = `a second company goes from 3.13.7 to 4.3.6${lacking ? `: skipped, this machine ${lacking}` : ''}`;
+const title = `a second company goes from 3.13.7 to 4.3${lacking ? `: skipped, this machine ${lacking}` : ''}`;
 
 /** Their queues are not durable, or their library takes a failed publish for a sent one. The plan warns of both. */
 const mayLose = /^(nest-pricing\.event|stomp\.topic|oslo-\w+\.(fanout|notify)|oslo-neutron\.backlog)$/;
@@ -44,7 +45,7 @@ test.skipIf(lacking)(title, { timeout: 7_200_000 }, async () => {
   await expectWorking();
 
   expect(await type('check-upgrade --to 4.3', 69)).toMatch(/old AMQP 1.0 addresses.*no priorities/s);
-  const plan = await type('rolling-upgrade plan --to 4.3.6 --via auto --migrate-queues --khepri', 69);
+  const plan = await type(`rolling-upgrade plan --to ${newest} --via auto --migrate-queues --khepri`, 69);
   expect(plan).toMatch(/cancels the consumers.*user shop/);
   const commands = plan.slice(plan.indexOf('1 blocker:')).match(/(?<=^ +)(rabbitctl|echo) .*/gm) ?? [];
   expect(commands, plan).toEqual([
@@ -62,7 +63,7 @@ test.skipIf(lacking)(title, { timeout: 7_200_000 }, async () => {
   const flows = applications.flows(end);
   for (const { name, confirmed, missing, longestGap } of flows)
     report(`  ${name}: ${confirmed} confirmed, ${missing} missing, longest gap ${longestGap} s`);
-  expect(await type('version')).toContain('4.3.6');
+  expect(await type('version')).toContain(newest);
   expect(flows.filter(({ name, missing }) => missing > 0 && !mayLose.test(name))).toEqual([]);
   // These gaps are between deliveries, so they include the time in which a program is started again.
   expect(flows.filter(({ name, longestGap }) => longestGap > 180 && !mayLose.test(name))).toEqual([]);

@@ -1,4 +1,4 @@
-// The way of docs/upgrade.md: from 3.12.13 with mirrored queues to 4.3.6.
+// The way of docs/upgrade.md: from 3.12.13 with mirrored queues to 4.3.
 
 import { expect, test } from 'vitest';
 import type { RunEvent } from '../../src/runs/records/event.js';
@@ -7,7 +7,7 @@ import { Operator } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { rabbitVersionAt } from '../lab/management.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
+import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
@@ -16,12 +16,13 @@ import { startTraffic } from '../traffic/traffic.js';
 import { expectServed, gapLimit, migrationGapLimit } from './traffic-through.js';
 import { toldBy, UpgradeOperator } from './upgrade-operator.js';
 
+const newest = await forkyVersion();
 const vhosts = ['/', 'shop'];
 const backlog = 500;
-const way = ['--to', '4.3.6', '--via', 'auto', '--migrate-queues', '--khepri'];
+const way = ['--to', newest, '--via', 'auto', '--migrate-queues', '--khepri'];
 const longest = 5_400_000;
 
-withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3.6', (lab) => {
+withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3', (lab) => {
   test('one command converts the queues and takes every hop', { timeout: longest }, async ({ onTestFinished }) => {
     const operator = new Operator(lab(), { hosts: lab().hosts });
     onTestFinished(() => operator.leave());
@@ -32,8 +33,8 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3.6', (
     };
     await underTraffic(lab(), {
       before: async () => {
-        expect(await type('plan --to 4.3.6', 69)).toContain('rolling-upgrade --to 4.3.6 --via auto plan');
-        const refusal = await type('--to 4.3.6 --via auto --yes --skip-trial', 69);
+        expect(await type(`plan --to ${newest}`, 69)).toContain(`rolling-upgrade --to ${newest} --via auto plan`);
+        const refusal = await type(`--to ${newest} --via auto --yes --skip-trial`, 69);
         expect(refusal).toMatch(/Add --khepri.*Add --migrate-queues/s);
         const plan = await until('the plan to pass', () => type(`plan ${way.join(' ')}`, 0), {
           seconds: 300,
@@ -41,7 +42,7 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3.6', (
         });
         process.stdout.write(plan);
         expect(plan).toMatch(
-          /3\.12\.13 → 3\.13\.7.*virtual host shop\n[^\n]*are kept out.*khepri_db moves.*4\.2\.5 → 4\.3\.6/s,
+          /3\.12\.13 → 3\.13\.7.*virtual host shop\n[^\n]*are kept out.*khepri_db moves.*4\.2\.5 → 4\.3\.\d+/s,
         );
       },
       upgrade: async () => {
@@ -49,7 +50,13 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3.6', (
         expect(report).toMatchObject({ kind: 'upgrade-via', outcome: 'done' });
         for (const { kind, target, seconds } of report.parts)
           process.stdout.write(`  ${kind} ${target ?? ''}: ${Math.round(seconds)} s\n`);
-        expect(report.parts.map(({ target }) => target)).toEqual(['3.13.7-1', null, null, '4.2.5-1', '4.3.6-1']);
+        expect(report.parts.map(({ target }) => target)).toEqual([
+          '3.13.7-1',
+          null,
+          null,
+          '4.2.5-1',
+          expect.stringContaining(`${newest}-`),
+        ]);
         expect(report.verdicts.filter(({ check, level }) => check === 'trial' && level === 'ok')).toHaveLength(9);
       },
     });
@@ -62,7 +69,7 @@ interface Report {
   readonly verdicts: readonly { readonly check: string; readonly level: string }[];
 }
 
-withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wb' }, 'from 3.12.13 to 4.3.6 with kill -9', (lab) => {
+withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wb' }, 'from 3.12.13 to 4.3 with kill -9', (lab) => {
   test('resumes inside a hop, inside a migration and between two hops', { timeout: longest }, async ({
     onTestFinished,
   }) => {
@@ -148,7 +155,7 @@ async function underTraffic(lab: Lab, story: Record<'before' | 'upgrade', () => 
   for (const { confirmed } of reports) expect(confirmed).toBeGreaterThan(1000);
   for (const vhost of vhosts)
     expect(await countMessages(brokerFor(vhost), 'backlog', { expected: backlog, isStream: false })).toBe(backlog);
-  for (const { address } of hosts) expect(await rabbitVersionAt(address)).toBe('4.3.6');
+  for (const { address } of hosts) expect(await rabbitVersionAt(address)).toBe(newest);
   expect(await ask('GET', 'queues?columns=type&disable_stats=true')).toEqual(Array(5).fill({ type: 'quorum' }));
   expect(JSON.stringify(await ask('GET', 'policies'))).not.toMatch(/ha-mode|queue-master-locator/);
   expect(await ask('GET', 'policies/shop/ha')).toMatchObject({ 'apply-to': 'classic_queues' });
