@@ -4,7 +4,7 @@ import { declareQueue, type QueueDefinition } from '../../api/topology.js';
 import { describeMemberFaults, readMemberView } from '../../cluster/member-states.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
-import { layoutOf, readShards } from './topology.js';
+import { hasUncountedMessage, layoutOf, readShards } from './topology.js';
 
 /**
  * A node that missed the deletion of a quorum shard keeps a replica, which could overwrite the next queue of that name.
@@ -21,9 +21,13 @@ export async function clearNames({ cluster: { api }, plan, signal }: Engine): Pr
     const faults = describeMemberFaults(view);
     if (faults.length > 0)
       throw new CheckFailed(`queue ${name} is not declared again, because a member's old replica could overwrite it`, {
-        hint: faults.join('\n'),
+        hint: [...faults, `Exchange ${layout.name} stays deleted until you repeat the abort with all members.`].join(
+          '\n',
+        ),
       });
     await declareQueue(api, layout.vhost, name, body);
-    await deleteQueue(api, layout.vhost, name);
+    // A client may already publish to the shard by its name.
+    const isUsed = await hasUncountedMessage(api, layout.vhost, { name, type: 'quorum', arguments: body.arguments });
+    if (!isUsed) await deleteQueue(api, layout.vhost, name);
   }
 }

@@ -220,7 +220,7 @@ export async function deleteShards(engine: Engine, withMessages: boolean, progre
 }
 
 /** Quorum queues refuse if-empty, so this fetches a message and requeues it. A single active consumer rules out fetching. */
-async function hasUncountedMessage(api: ManagementApi, vhost: string, shard: NamedQueue): Promise<boolean> {
+export async function hasUncountedMessage(api: ManagementApi, vhost: string, shard: NamedQueue): Promise<boolean> {
   if (shard.type !== 'quorum' || shard.arguments?.['x-single-active-consumer'] === true) return false;
   return (await getMessages(api, vhost, shard.name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 })).length > 0;
 }
