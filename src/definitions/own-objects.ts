@@ -20,7 +20,9 @@ export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
       return entrance.test(String(source)) || isNamedByServer(destination);
     case 'global_parameters':
       if (name === 'cluster_tags') return Object.keys(value ?? {}).length === 0;
-      return runParameters.has(String(name)) || /^(imported|internal)_/.test(String(name));
+      return (
+        runParameters.has(String(name)) || name === 'internal_cluster_id' || name === 'imported_definition_hash_value'
+      );
     default:
       return false;
   }

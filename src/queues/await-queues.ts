@@ -79,7 +79,8 @@ class QueueObserver {
   /** Decided by the first call: a machine may ban an address after repeated failures to log in. */
   #hasTool: boolean | undefined;
   #consumerLagMs: number | undefined;
-  readonly #sinceListed = new Map<string, () => number>();
+  /** Every queue seen so far. One that is no longer listed has the time since then. */
+  readonly #known = new Map<string, (() => number) | undefined>();
 
   constructor(
     private readonly cluster: Cluster,
@@ -94,7 +95,7 @@ class QueueObserver {
     const only = ({ name = '' }) => (typeof selection === 'string' ? name === selection : selection.test(name));
     const node = empty ? this.#toolNode(signal) : undefined;
     const queues = await mapNotFound(countMessages(api, { vhost, only, node, acceptsLag: empty }), noSuchVhost(vhost));
-    const unmet = [...this.#vanished(queues), ...queues.flatMap((queue) => this.#obstacle(queue) ?? [])];
+    const unmet = [...this.#changes(queues), ...queues.flatMap((queue) => this.#obstacle(queue) ?? [])];
     if (queues.length + unmet.length === 0) unmet.push(await this.#absence());
     const lagMs = queues.some(({ isLagging }) => isLagging) ? quorumCountLagMs : 0;
     if (wanted === undefined || unmet.length > 0) return { unmet, lagMs };
@@ -126,13 +127,18 @@ class QueueObserver {
     return `${shown(name)} has ${counted(messages, 'message')}${stay}`;
   }
 
-  /** A list can miss a queue for a moment while its node stops or starts. */
-  #vanished(queues: readonly CountedQueue[]): readonly string[] {
+  /** The counts of a new queue have yet to hold. A list can miss a queue for a moment while its node stops or starts. */
+  #changes(queues: readonly CountedQueue[]): readonly string[] {
+    const known = this.#known;
     const listed = new Set(queues.map(({ name }) => name));
-    for (const name of listed) this.#sinceListed.set(name, stopwatch());
-    return [...this.#sinceListed]
-      .filter(([name, since]) => !listed.has(name) && since() < quorumCountLagMs)
-      .map(([name]) => `${shown(name)} is no longer listed`);
+    const added = [...listed].filter((name) => known.size > 0 && (!known.has(name) || known.get(name) !== undefined));
+    for (const name of new Set([...known.keys(), ...listed]))
+      known.set(name, listed.has(name) ? undefined : (known.get(name) ?? stopwatch()));
+    const gone = [...known].filter(([, since]) => since !== undefined && since() < quorumCountLagMs);
+    return [
+      ...added.map((name) => `${shown(name)} has just appeared`),
+      ...gone.map(([name]) => `${shown(name)} is no longer listed`),
+    ];
   }
 
   /** A consumer may yet declare its queue. Otherwise this throws, so that a mistyped name does not pass for empty. */

@@ -42,10 +42,12 @@ async function ending(...[command, given]: Parameters<typeof runCommand>): Promi
 }
 
 const closed = new ApiUnavailable('refused', 'nothing listens', { reached: false });
+const reset = new ApiUnavailable('tls', 'reset', { reached: false, cause: { code: 'ECONNRESET' } });
 const refused = new LoginRefused('refused', { credentialsGiven: true });
 
 it.each<[string, Timeline, number[]]>([
   ['waits through a closed port', { 0: closed, 40: { status: 'ok' } }, [0, 40]],
+  ['waits for the broker behind a proxy', { 0: reset, 40: { status: 'ok' } }, [0, 40]],
   ['gives up at its timeout', { 0: closed }, [75, 300]],
   ['gives up during a request that hangs', { 0: new Promise(() => {}) }, [75, 300]],
   ['waits for a user that the boot imports', { 0: closed, 40: refused, 45: { status: 'ok' } }, [0, 45]],
@@ -74,6 +76,8 @@ describe('await-queue over HTTP', () => {
       { 0: [...full, ...other], 2: other, 4: [...full, ...other] },
       [75, 300],
     ],
+    ['starts again for a new queue', { 0: empty, 10: [...empty, { ...empty[0], name: 'q3' }], 15: full }, [75, 300]],
+    ['remembers a queue through an outage', { 0: [...full, ...other], 2: closed, 30: other, 35: full }, [75, 300]],
     ['refuses a stream', { 0: queue('stream', 0) }, [69, 0]],
     ['refuses a pattern without a match', { 0: [] }, [65, 0]],
   ])('--empty %s', async (_, timeline, expected) => {

@@ -1,4 +1,5 @@
 import { LoginRefused } from '../../api/errors.js';
+import { asRecord } from '../../api/shapes.js';
 import { stopwatch } from '../../async/clock.js';
 import { poll } from '../../async/poll.js';
 import type { Node } from '../../cluster/cluster.js';
@@ -26,6 +27,7 @@ const openingMs = 30_000;
 export async function awaitBoot(node: Node, { limitMs, apiOnly, signal, note, learnName }: BootWait): Promise<void> {
   let failure: CliError | undefined;
   let sinceOutage: (() => number) | undefined;
+  let handOver: Promise<unknown> | undefined;
   const attempt = async (ended: AbortSignal) => {
     try {
       if (sinceOutage !== undefined) await learnName();
@@ -36,14 +38,16 @@ export async function awaitBoot(node: Node, { limitMs, apiOnly, signal, note, le
       const cause = error instanceof NotOverHttp ? error.cause : error;
       if (!(cause instanceof CliError)) throw error;
       failure = cause;
-      if (!isTemporary(cause)) {
+      if (!mayPass(cause)) {
         const isOpening = sinceOutage !== undefined && sinceOutage() < openingMs;
         if (isOpening && (cause instanceof LoginRefused || cause instanceof Unavailable)) return false;
         throw error;
       }
       // Only once: a machine may ban an address after repeated failures to log in.
       if (sinceOutage === undefined) {
-        if (!apiOnly && (await knowsState(node, ended).catch(asUnknown))) throw error;
+        if (!apiOnly && !ended.aborted)
+          handOver = knowsState(node, signal).then(() => Promise.reject(error), asUnknown);
+        await handOver;
         if (!ended.aborted) note(`${cause.message}: waiting for up to ${limitMs / 1000} s`);
       }
       sinceOutage = stopwatch();
@@ -51,7 +55,9 @@ export async function awaitBoot(node: Node, { limitMs, apiOnly, signal, note, le
     }
   };
   if (await poll(attempt, limitMs, signal)) return;
-  if (failure !== undefined && !isTemporary(failure)) throw failure;
+  // A short timeout must not cut off the node tool's answer.
+  await handOver;
+  if (failure !== undefined && !mayPass(failure)) throw failure;
   const after = `after ${Math.round(limitMs / 1000)} s`;
   throw new TimedOut(
     failure
@@ -60,6 +66,9 @@ export async function awaitBoot(node: Node, { limitMs, apiOnly, signal, note, le
     { node: node.name, hint: ['To wait longer, raise --timeout.', failure?.hint ?? []].flat().join('\n') },
   );
 }
+
+/** A proxy without a backend, such as a port of Docker, resets the TLS handshake. */
+const mayPass = (error: CliError): boolean => isTemporary(error) || asRecord(error.cause).code === 'ECONNRESET';
 
 /** Throws unless the node tool reaches the node or sees that it is down. */
 async function knowsState(node: Node, signal: AbortSignal): Promise<true> {
