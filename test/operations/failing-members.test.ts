@@ -171,6 +171,6 @@ it.each(['applications.json', 'consumers.json'])('a newer %s is refused before a
 it('a resumed stop-cluster stops a node that was started during its pause', async () => {
   const scene = openRun({ kind: 'stop-cluster', overrides: [] });
   await scene.use('run', { killedIn: 'verify' });
-  for (const node of scene.world.nodes) startBroker(scene.world, node);
+  for (const node of scene.world.nodes) startBroker(scene.world, node, undefined);
   expect((await scene.use('resume')).code, endedOf(scene)).toBe(0);
 });

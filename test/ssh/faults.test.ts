@@ -8,6 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
 import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { skipWithout } from '../skipping.js';
 import { begin } from './begin.js';
 
 const { privateKey } = generateKeyPairSync('rsa', {
@@ -159,7 +160,8 @@ describe('a misbehaving server', () => {
     await expect(host.connect('127.0.0.1', 15672)).rejects.toThrow(/tunnel|cannot reach/);
   });
 
-  it('that accepts no key', async () => {
+  it('that accepts no key', async (test) => {
+    skipWithout(test, 'ssh');
     const host = await listen(misbehaving({ login: (context) => context.reject(['publickey', 'password']) }));
     await expect(host.run(['x'])).rejects.toMatchObject({
       name: 'NotPermitted',
@@ -213,7 +215,8 @@ describe('a misbehaving server', () => {
     await expect(host.run(['x'])).rejects.toThrow(/did not answer within 0\.3 seconds/);
   });
 
-  it('that goes silent while a command runs', async () => {
+  it('that goes silent while a command runs', async (test) => {
+    skipWithout(test, 'ssh');
     const config = join(directory, 'alive');
     await writeFile(
       config,
