@@ -256,3 +256,15 @@ it.each([
   });
   expect((await run().catch((error) => error)).message).toContain(words);
 });
+
+it.each([
+  ['quorum', '^orders$', 'blocker'],
+  ['classic', '^orders$', 'warning'],
+  ['classic', '.', undefined],
+])('a %s source with mirrors for %s gives the verdict %s', async (type, pattern, level) => {
+  const { verdicts } = await planned((scene) => {
+    [scene.version, scene.dead.type] = ['3.13.7', type];
+    scene.answers['policies/shop'] = [{ name: 'all', pattern, definition: { 'ha-mode': 'all' } }];
+  });
+  expect(verdicts.find(({ check }) => check === 'mirrors')?.level).toBe(level);
+});

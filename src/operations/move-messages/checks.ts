@@ -69,6 +69,17 @@ export function checkLifetime({ name, messageTtl, expires, deadLetters }: QueueF
   ].flatMap((problem) => (problem ? [{ level: 'warning', problem }] : []));
 }
 
+/**
+ * Both sides of a partition confirm messages for a mirrored queue, and one side loses them. A mirrored source gets them
+ * back from the side that wins.
+ */
+export function checkMirrors(options: RunOptions, source: QueueFacts, target: QueueFacts): readonly RunFinding[] {
+  if (!target.isMirrored || source.isMirrored) return [];
+  const problem = `queue ${target.name} is mirrored, so a partition during the move can lose a batch that has left ${source.name}`;
+  const advice = 'dump-messages --remove and load-messages move them through a file, which stays as a copy.';
+  return [source.type === 'quorum' ? riskOfLoss(options, problem, advice) : { level: 'warning', problem, advice }];
+}
+
 /** Checks that a target has room for the messages. `bytes` is their greatest possible size, if it is known. */
 export function checkRoom(
   options: MoveRunOptions,

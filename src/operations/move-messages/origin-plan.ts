@@ -10,7 +10,16 @@ import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { blocker, checkLifetime, checkQueue, checkRoom, missingQueue, type Planned, riskOfLoss } from './checks.js';
+import {
+  blocker,
+  checkLifetime,
+  checkMirrors,
+  checkQueue,
+  checkRoom,
+  missingQueue,
+  type Planned,
+  riskOfLoss,
+} from './checks.js';
 import { countOrigins, type Group } from './count-origins.js';
 import { hasSingleConsumer } from './held-messages.js';
 import { readLock } from './lock.js';
@@ -73,6 +82,11 @@ export async function planOrigins(
       ...(messages > 0 ? amqp10Lines(facts.version) : []),
     ],
     verdicts: [
+      ...toVerdicts(
+        'mirrors',
+        origins.flatMap(({ queue }) => checkMirrors(options, source, queue)),
+        '',
+      ),
       ...beforeReading,
       ...toVerdicts('memory', memory, ''),
       ...toVerdicts('order', keepsOrder ? [] : [{ level: 'warning', problem: disorderText(source.name) }], ''),

@@ -40,6 +40,9 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
       `${name} has ${counted(surplus, 'more message')} than expected. Clients may have published or rejected messages meanwhile, or a full or stopped target may have refused some.`,
     arrived < moved &&
       `${target} ${has} ${counted(moved - arrived, 'fewer message')} than expected. Consumers, a message TTL or a length limit may have removed messages.`,
+    arrived < moved &&
+      queues.slice(1).some(({ isMirrored }) => isMirrored) &&
+      'A mirrored queue also loses messages at the end of a partition.',
     arrived > moved &&
       `${target} ${has} ${counted(arrived - moved, 'more message')} than expected. Other clients may have published messages, or a fault may have duplicated some.`,
     ...staying.map(({ messages, cause }) => `${counted(messages, 'message')} stayed in ${name}: ${cause}`),

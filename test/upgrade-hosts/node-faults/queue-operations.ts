@@ -124,7 +124,8 @@ export const moveTo: Operation = {
   },
   others: { move: {}, 'clean-up': {} },
   prepare: async (scene) => {
-    await scene.fillOrders('quorum', { persistent: true });
+    // The plan refuses a move from a quorum queue to a mirrored one.
+    await scene.fillOrders(scene.isMnesia ? 'classic' : 'quorum', { persistent: true });
     await scene.declare('target', 'classic', scene.third);
     return `move-messages orders --to target -p ${scene.vhost}`;
   },
