@@ -120,12 +120,7 @@ export class Run {
     const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     try {
-      const result = await resultOf(instance, this.#invocation);
-      this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
-      const tracked = notifyOnRows(result, () => {
-        this.#hasRows = true;
-      });
-      return await applyListOptions(tracked, this.#listOptions);
+      return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
     } catch (error) {
       const reason = this.#fallbackReason(error);
       if (reason === undefined) throw await withOldVersionHint(error, node);
@@ -144,7 +139,12 @@ export class Run {
     const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
     const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
+      const result = await resultOf(instance, this.#invocation);
+      this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
+      const tracked = notifyOnRows(result, () => {
+        this.#hasRows = true;
+      });
+      return await applyListOptions(tracked, this.#listOptions);
     } finally {
       clearTimeout(bannerTimer);
     }
