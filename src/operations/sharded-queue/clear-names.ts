@@ -1,7 +1,7 @@
 import { parseJson } from '../../api/json.js';
 import { deleteQueue } from '../../api/queues.js';
 import { declareQueue, type QueueDefinition } from '../../api/topology.js';
-import { describeMemberFaults, readMemberView } from '../../cluster/member-states.js';
+import { readMemberView } from '../../cluster/member-states.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { hasUncountedMessage, layoutOf, readShards } from './topology.js';
@@ -10,7 +10,7 @@ import { hasUncountedMessage, layoutOf, readShards } from './topology.js';
  * A node that missed the deletion of a quorum shard keeps a replica, which could overwrite the next queue of that name.
  * Another declaration and deletion take it along. Throws CheckFailed unless all members are together, and API errors.
  */
-export async function clearNames({ cluster: { api }, plan, signal }: Engine): Promise<void> {
+export async function clearNames({ cluster: { api }, plan, signal, commands }: Engine): Promise<void> {
   const layout = layoutOf(plan);
   const existing = new Set((await readShards(api, layout)).map(({ name }) => name));
   for (const { name, definition } of layout.shards) {
@@ -18,12 +18,9 @@ export async function clearNames({ cluster: { api }, plan, signal }: Engine): Pr
     if (existing.has(name) || body.arguments?.['x-queue-type'] !== 'quorum') continue;
     const view = await readMemberView(api, { signal });
     if (view === undefined) throw new Unavailable('the cluster does not tell which members run');
-    const faults = describeMemberFaults(view);
-    if (faults.length > 0)
+    if (view.missing.length > 0 || view.split?.length)
       throw new CheckFailed(`queue ${name} is not declared again, because a member's old replica could overwrite it`, {
-        hint: [...faults, `Exchange ${layout.name} stays deleted until you repeat the abort with all members.`].join(
-          '\n',
-        ),
+        hint: `Exchange ${layout.name} stays deleted for now. When all members are together: ${commands().abort}`,
       });
     await declareQueue(api, layout.vhost, name, body);
     // A client may already publish to the shard by its name.
