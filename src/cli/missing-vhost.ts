@@ -11,7 +11,7 @@ import type { Invocation } from './invocation.js';
 
 /**
  * Warns if an empty list belongs to a virtual host that does not exist, which rabbitmqctl reports as a success. Asks
- * whoever gave the list, because the other transport may hang or prompt. A failure of this check is only a warning.
+ * over the transport of the list, because the other may hang or prompt. A failure of this check is only a warning.
  */
 export async function warnIfVhostMissing(
   instance: CommandInstance,
@@ -19,7 +19,7 @@ export async function warnIfVhostMissing(
   tool: SharedState['toolAnswer'],
 ): Promise<void> {
   const vhost = String(input.flags.vhost);
-  // A second call starts another Erlang VM, and nobody has mistyped the default.
+  // A second call starts another Erlang VM, so this skips "/", which is no typing error.
   if (tool !== undefined && (vhost === '/' || hasRows(tool.start))) return;
   const warn = (text: string) => terminal.note(visible(`Warning: ${text}`));
   try {
