@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { parsedOption } from '../cli/flags/input.js';
+import { parsedOption, takes } from '../cli/flags/input.js';
 import { someOf } from '../cli/flags/queues.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -13,7 +13,7 @@ export default class CheckUpgrade extends BaseCommand<typeof CheckUpgrade> {
   static override repeatable = true;
   static override readonly formatter = 'string';
   static override flags = {
-    to: parsedOption('RabbitMQ version or series to check: 4.3.6, 4.3; required', parseTarget),
+    to: takes('VERSION', parsedOption('RabbitMQ version or series to check: 4.3.6, 4.3; required', parseTarget)),
     permitted: someOf('deprecated features that the upgraded cluster will permit', [
       'transient_nonexcl_queues',
       'queue_master_locator',
