@@ -10,7 +10,11 @@ const grace = 1000;
 /** An operation pauses in a known state instead. So does its plan, which may start a trial on the nodes. */
 export function onlyReads({ command, input: { args, flags } }: Pick<Invocation, 'command' | 'input'>): boolean {
   if (typeof command.onlyReads === 'object') return !(flags as Record<string, unknown>)[command.onlyReads.unless];
-  if (command.stopsGracefully) return args.action === 'status' || args.action === 'history';
+  if (command.stopsGracefully) {
+    const [name = ''] = Object.entries(command.args).find(([, { takesAction }]) => takesAction) ?? [];
+    const [action] = [args[name]].flat();
+    return action === 'status' || action === 'history';
+  }
   return command.onlyReads || command.repeatable || flags['dry-run'];
 }
 

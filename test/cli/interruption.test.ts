@@ -86,7 +86,10 @@ it.each([
   ['rolling-restart', ['status'], true],
   ['rolling-restart', ['plan'], false],
   ['rolling-restart', [], false],
-  ['dump-messages', ['orders'], false],
+  ['add-node', ['history', '20270103-095816-1198'], true],
+  ['add-node', ['plan', 'status'], false],
+  ['backup', ['status'], true],
+  ['dump-messages', ['status'], false],
   ['get_messages', ['orders'], false],
   ['import_definitions', ['a.json'], false],
 ])('%s %j only reads: %s', async (name, argv, expected) => {
