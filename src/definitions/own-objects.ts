@@ -8,8 +8,9 @@ import { belongsToLink } from './link-exchanges.js';
 
 /** True for an object that the broker or rabbitctl makes for itself, and that a team's file therefore does not declare. */
 export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
-  const { name, source, destination, vhost, value } = record;
-  if (kind === 'users') return false;
+  const { name, source, destination, vhost, user, value } = record;
+  if (kind === 'users') return isRelayUser(name);
+  if (kind === 'permissions' && isRelayUser(user)) return true;
   if (belongsToLink(kind, record) || belongsToMigration(kind, record)) return true;
   if ([name, source, destination, vhost].some((one) => temporary.test(String(one)))) return true;
   switch (kind) {
@@ -34,6 +35,11 @@ export const isMadeAtBoot = (kind: ObjectKind, { name }: Fields): boolean =>
   kind === 'vhosts'
     ? name === '/'
     : kind === 'global_parameters' && (name === 'cluster_name' || name === 'cluster_tags');
+
+/** The connections of `move-vhost` have a user of their own, which tells them from those of applications with any login. */
+export const relayPrefix = 'rabbitctl-relay.';
+
+export const isRelayUser = (name: unknown): boolean => String(name).startsWith(relayPrefix);
 
 const entrance = new RegExp(entrancePattern);
 const temporary = /^rabbitctl-(move\.|measure-)/;

@@ -254,6 +254,12 @@ describe('definitions in git', () => {
     expect(JSON.parse(stdout).differences).toMatchObject([{ binding: parts }]);
   });
 
+  it('omits the temporary user of a move', async () => {
+    const user = 'rabbitctl-relay.0a1b2c3d';
+    const moving = { users: [{ name: user, tags: ['impersonator'] }], permissions: [{ vhost: 'shop', user }] };
+    expect(await sorted(JSON.stringify(moving))).toBe(await sorted('{"users":[],"permissions":[]}'));
+  });
+
   it('--prune-bindings keeps a queue in its hash ring when the weight changes', async () => {
     const server = fakeApi({
       'GET bindings/shop': [binding],

@@ -14,10 +14,10 @@ import { listUsers, type User } from '../../api/users.js';
 import { listVhosts, type Vhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { isRelayUser } from '../../definitions/own-objects.js';
 import { readVhostPolicies, type VhostPolicies } from '../../queues/rules/policy.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { isRelayUser } from './side.js';
 
 export interface Definitions extends VhostPolicies {
   readonly version: string;

@@ -9,6 +9,7 @@ import { deleteUser, listUsers, putUser, whoAmI } from '../../api/users.js';
 import { onAbort } from '../../async/on-abort.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { openingCommand } from '../../cluster/runs/vhost-moves.js';
+import { isRelayUser, relayPrefix } from '../../definitions/own-objects.js';
 import { hashPassword } from '../../definitions/password-hash.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -22,11 +23,6 @@ import { isStillClosed, type MoveRecord, readRecords, writeRecords } from './rec
 
 /** So many queues move at a time, each over its own connection to either cluster. */
 export const lanes = 4;
-
-/** The connections of a move have a user of their own, which tells them from those of applications with any login. */
-const relayPrefix = 'rabbitctl-relay.';
-
-export const isRelayUser = (name = ''): boolean => name.startsWith(relayPrefix);
 
 type Identity = Pick<MoveRecord, 'vhost' | 'run' | 'role' | 'from' | 'to' | 'members' | 'peers'>;
 
