@@ -7,7 +7,7 @@ import { defaultQueueTypeOf } from '../../api/vhosts.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { DataError } from '../../errors.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { withDefaults } from '../../queues/quorum/policies.js';
+import { candidatesFor, withDefaults } from '../../queues/quorum/policies.js';
 import { droppableFeatures } from '../../queues/quorum/settings.js';
 import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import { changePolicies, listOf, policiesOf } from '../document.js';
@@ -80,12 +80,13 @@ export function correctDefinitions(
     const metadata = { ...asRecord(vhost.metadata), default_queue_type: type };
     return { ...vhost, ...('default_queue_type' in vhost && { default_queue_type: type }), metadata };
   });
+  const classic = [...queues, ...listOf(migrated, 'queues')].filter((queue) => typeOfQueue(queue) === 'classic');
   const corrected = changePolicies({ ...file, vhosts, queues }, (policies, kind) => {
     const own = new Set(policies.map(keyOf));
     const copies = policiesOf(migrated, kind).filter(
       (policy) => !own.has(keyOf(policy)) && own.has(keyOf(policy).replace(/-quorum(-\d+)?$/, '')),
     );
-    return [...policies.flatMap((policy) => acceptedPolicies(policy, policies, targetVersion)), ...copies];
+    return [...policies.flatMap((policy) => acceptedPolicies(policy, policies, classic, targetVersion)), ...copies];
   });
   return Object.fromEntries(Object.keys(file).map((key) => [key, corrected[key]]));
 }
@@ -109,7 +110,18 @@ function afterMigration(live: Fields, version: string, queueTypes: Correction['q
 /** Whether the corrected copy ends this refusal. */
 export const isCorrected = ({ rule }: Refusal): boolean => rule === 'mirroring' || rule === 'master-locator-policy';
 
-function acceptedPolicies(policy: Policy, all: readonly Policy[], version: string): readonly Policy[] {
+function acceptedPolicies(
+  policy: Policy,
+  all: readonly Policy[],
+  classic: readonly Fields[],
+  version: string,
+): readonly Policy[] {
   if (!findRefusals('policies', { ...policy }, { version }).some(isCorrected)) return [policy];
-  return withoutMirroring(policy, all.filter(({ vhost }) => vhost === policy.vhost).map(withDefaults), false);
+  const neighbours = all.filter(({ vhost }) => vhost === policy.vhost).map(withDefaults);
+  const hidesOthers = classic.some(({ vhost, name }) => {
+    if (vhost !== policy.vhost) return false;
+    const candidates = candidatesFor(neighbours, { name: String(name), type: 'classic' }, version);
+    return candidates.slice(0, -1).some((candidate) => candidate.name === policy.name);
+  });
+  return withoutMirroring(policy, neighbours, hidesOthers);
 }

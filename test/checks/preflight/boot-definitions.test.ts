@@ -94,6 +94,20 @@ test('an upgrade names the file and the policy, and passes with the corrected co
   expect(await judge(corrected)).toMatch(/^ok/);
 });
 
+test.each([
+  ['^ord', ['ha', 'short']],
+  ['^other', ['short']],
+])(
+  'a mirroring policy stays in the copy only if it keeps a lower one for %s from a classic queue',
+  (pattern, names) => {
+    const short = { ...ha, name: 'short', pattern, definition: { 'max-length': 5 } };
+    const both = { ...file, policies: [{ ...ha, priority: 1, definition: { 'ha-mode': 'all' } }, short] };
+    const { policies } = correctDefinitions(both, both, '3.13.7', { targetVersion: '4.3.6', queueTypes: new Map() });
+    expect(policies).toMatchObject(names.map((name) => ({ name })));
+    expect(JSON.stringify(policies)).not.toContain('ha-mode');
+  },
+);
+
 test('invalid JSON blocks, and is not quoted', async () => {
   const [line] = verdictLines(await bootDefinitions(clusterWith('{"password":hunter2', '4.0.5'), upgradeTo('4.2.5')));
   expect(line).toMatch(/^blocker.*not valid JSON/);
