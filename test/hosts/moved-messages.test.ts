@@ -7,6 +7,7 @@ import { installMissing } from '../lab/debian-packages.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { moveScene, range, vhost } from './move-scene.js';
+import { peerOf } from './states.js';
 
 const tasks = fileURLToPath(new URL('celery-tasks.py', import.meta.url));
 const deadLettersTo = (queue: string) => ({ 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue });
@@ -186,13 +187,14 @@ for (const suite of ['3.13', 'trixie', 'forky'])
       const channel = await scene.newChannel();
       for (const _ of range(6000)) channel.sendToQueue('heavy', Buffer.alloc(11_000), failedIn('light'));
       await awaitCount('heavy', 6000);
+      const home = await peerOf(lab(), bench.host);
       const node = async () =>
-        (await bench.ask('GET', `nodes/${bench.host.node}?memory=true`)) as {
+        (await bench.ask('GET', `nodes/${home.node}?memory=true`)) as {
           mem_limit: number;
           memory: { total: { rss: number } };
         };
       const before = await node();
-      const setLimit = (bytes: number) => bench.host.ctl('set_vm_memory_high_watermark', 'absolute', String(bytes));
+      const setLimit = (bytes: number) => home.ctl('set_vm_memory_high_watermark', 'absolute', String(bytes));
       onTestFinished(async () => void (await setLimit(before.mem_limit)));
       await setLimit(before.memory.total.rss + 80e6);
       await until('the new limit', async () => (await node()).mem_limit !== before.mem_limit);
