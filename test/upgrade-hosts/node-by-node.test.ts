@@ -64,8 +64,9 @@ async function upgradeNodeByNode(lab: Lab, operator: Operator): Promise<void> {
       for (const words of ['khepri_db', 'all'])
         expect(await type(`rabbitctl -n ${upgraded} enable_feature_flag ${words}`, 69)).toContain('different versions');
     }
-    // The advice to finish the upgrade is followed one node at a time.
-    for (const line of new Set(texts.join('\n').match(/\brabbitctl (?!rolling-upgrade)[a-z_-]+\b.*/g))) {
+    // The advice to finish the upgrade is followed one node at a time. The plan's backup belongs before a run.
+    const advice = /\brabbitctl (?!rolling-upgrade|backup DIRECTORY)[a-z_-]+\b.*/g;
+    for (const line of new Set(texts.join('\n').match(advice))) {
       process.stdout.write(`  after ${host.node}: ${line}\n`);
       await type(line, 0);
     }
