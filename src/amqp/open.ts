@@ -16,6 +16,8 @@ export interface AmqpOptions extends SessionOptions {
   readonly nodes?: readonly string[] | undefined;
   /** Replaces the login of the HTTP API. */
   readonly login?: { readonly username: string; readonly password: string };
+  /** The user has not asked for AMQP, so the login goes only to a broker with the cluster name of the HTTP API. */
+  readonly isUnasked?: boolean;
 }
 
 const addressHint = 'Give the address of the AMQP listener with --amqp-url, or connect through SSH with --tunnel.';
@@ -33,7 +35,8 @@ export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<
   };
   const socket = await connect(endpoint, settings, options.signal);
   const id = randomUUID();
-  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, { ...options, id });
+  const clusterName = options.isUnasked ? (overview.cluster_name ?? '') : undefined;
+  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, { ...options, id, clusterName });
   let isRight = false;
   try {
     // With forwarded ports, the port that a node reports may lead to another broker.

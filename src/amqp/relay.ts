@@ -19,9 +19,13 @@ export class Relay {
   readonly #broker: Duplex;
   #client: Socket | undefined;
   #isHeld = false;
+  /** What the broker's first bytes must contain. */
+  #greeting: Buffer | undefined;
 
-  constructor(broker: Duplex) {
+  /** With `clusterName`, a broker whose greeting has another name never gets the login. */
+  constructor(broker: Duplex, clusterName?: string) {
     this.#broker = broker;
+    this.#greeting = clusterName === undefined ? undefined : clusterNameField(clusterName);
     broker.on('error', (error) => {
       this.failure ??= error;
     });
@@ -68,7 +72,9 @@ export class Relay {
     client.pipe(this.#broker);
     this.#broker.on('end', () => client.end());
     this.#broker.on('data', (chunk: Buffer) => {
+      if (this.#greeting && !chunk.includes(this.#greeting)) this.destroy();
       if (client.writableEnded) return;
+      this.#greeting = undefined;
       this.tap.write(chunk);
       if (!client.write(chunk)) this.#broker.pause();
     });
@@ -79,6 +85,13 @@ export class Relay {
     if (this.#isHeld || this.#client?.writableNeedDrain) this.#broker.pause();
     else this.#broker.resume();
   }
+}
+
+/** An entry of the server properties in `connection.start`. */
+function clusterNameField(name: string): Buffer {
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(Buffer.byteLength(name));
+  return Buffer.concat([Buffer.from('\x0ccluster_nameS'), length, Buffer.from(name)]);
 }
 
 function noSocket(cause: Error): never {

@@ -13,6 +13,8 @@ export interface SessionOptions {
   readonly name: string;
   /** Identifies the connection in that list, as the client property `rabbitctl_id`. */
   readonly id?: string;
+  /** Logs in only if the broker has exactly this cluster name. */
+  readonly clusterName?: string | undefined;
   /** Aborts the connecting only: an open session must still return its messages. */
   readonly signal?: AbortSignal | undefined;
   /** Told when an alarm blocks publishing. */
@@ -66,7 +68,7 @@ export class AmqpSession {
     login: { readonly username: string; readonly password: string },
     options: SessionOptions,
   ): Promise<AmqpSession> {
-    const relay = new Relay(socket);
+    const relay = new Relay(socket, options.clusterName);
     const timer = setTimeout(() => socket.destroy(new Error('no answer within 30 s')), handshakeDeadline);
     try {
       const { connect } = await import('amqplib');

@@ -52,7 +52,7 @@ async function isDirect(cluster: Cluster): Promise<boolean> {
 /** Each call has its own connection, because a run deletes a queue only while its virtual host has no connection. */
 const askOverAmqp = (cluster: Cluster, vhost: string, names: readonly string[], signal: AbortSignal) =>
   briefly(async (ended) => {
-    const options = { vhost, name: 'rabbitctl (counting)', signal: ended, warn: () => {} };
+    const options = { vhost, name: 'rabbitctl (counting)', isUnasked: true, signal: ended, warn: () => {} };
     const session = await openAmqp(cluster, options);
     if (ended.aborted) session.destroy();
     else onAbort(ended, () => session.destroy());
