@@ -10,6 +10,7 @@ import { UsageError } from '../errors.js';
 import type { AdviceRoute } from '../text/advice.js';
 import type { CommandClass } from './command.js';
 import type { GlobalFlags } from './flags/global.js';
+import { onlyReads } from './interruption.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
@@ -50,7 +51,7 @@ export async function connect(
   const firstLine = flags['password-stdin'] ? terminal.nextLine() : undefined;
   const context = {
     env: proc.env,
-    signal: command.stopsGracefully === true ? delayAbort(proc.signal, 30_000) : proc.signal,
+    signal: command.stopsGracefully && !onlyReads({ command, input }) ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line: string) => terminal.note(line),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),

@@ -7,13 +7,17 @@ import type { Invocation } from './invocation.js';
 /** ms that a command has to end by itself, with its own last words. */
 const grace = 1000;
 
-/** An operation pauses in a known state instead. So does its plan, which may start a trial on the nodes. */
+/** With these options, the plan of an operation starts a trial on the nodes, or holds messages. */
+const activePlans = ['trial', 'put', 'to-origin'];
+
+/** An operation pauses in a known state instead. */
 export function onlyReads({ command, input: { args, flags } }: Pick<Invocation, 'command' | 'input'>): boolean {
-  if (typeof command.onlyReads === 'object') return !(flags as Record<string, unknown>)[command.onlyReads.unless];
+  const isGiven = (option: string) => Boolean((flags as Record<string, unknown>)[option]);
+  if (typeof command.onlyReads === 'object') return !isGiven(command.onlyReads.unless);
   if (command.stopsGracefully) {
     const [name = ''] = Object.entries(command.args).find(([, { takesAction }]) => takesAction) ?? [];
     const [action] = [args[name]].flat();
-    return action === 'status' || action === 'history';
+    return action === 'status' || action === 'history' || (action === 'plan' && !activePlans.some(isGiven));
   }
   return command.onlyReads || command.repeatable || flags['dry-run'];
 }
