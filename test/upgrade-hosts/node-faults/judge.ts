@@ -125,9 +125,17 @@ export class Judge {
   }
 
   async #replicasRun(): Promise<true> {
-    for (const { name, type, members, online } of await this.scene.ask<ListedQueue[]>('GET', 'queues'))
-      if (type === 'quorum')
-        assert(members && online?.length === members.length, `${name} runs on ${online} of ${members}`);
+    const isWhole = ({ type, members, online }: ListedQueue) =>
+      type !== 'quorum' || (members !== undefined && online?.length === members.length);
+    const sampled = await this.scene.ask<ListedQueue[]>('GET', 'queues');
+    // The statistics can keep the last sample of a former leader for minutes, so the node tool decides.
+    for (const vhost of new Set(sampled.filter((queue) => !isWhole(queue)).map((queue) => queue.vhost))) {
+      const columns = ['name', 'type', 'members', 'online'];
+      const { stdout } = await this.scene.witness.ctl('list_queues', '-p', vhost, '--formatter=json', ...columns);
+      const listed = JSON.parse(stdout) as ListedQueue[];
+      assert(listed.length >= sampled.filter((queue) => queue.vhost === vhost).length, 'a queue does not answer');
+      for (const queue of listed) assert(isWhole(queue), `${queue.name} runs on ${queue.online} of ${queue.members}`);
+    }
     return true;
   }
 

@@ -9,6 +9,7 @@ import { type ClusterKind, clusters } from './clusters.js';
 import type { Terminal } from './terminal.js';
 
 export interface ListedQueue {
+  readonly vhost: string;
   readonly name: string;
   readonly type: string;
   readonly arguments: Readonly<Record<string, unknown>>;
