@@ -54,12 +54,18 @@ function saveQueues(name: string, ttlOf: (at: number) => number): string {
   return file;
 }
 
-/** One node, on which every second queue is long and has no consumer. */
+/** One node, on which every second queue is long, grows and has no consumer. */
 async function serveCluster() {
   const node = 'rabbit@bench';
   const queues = Array.from({ length: 100_000 }, (_, at) => {
     const messages = at % 2 === 0 ? 200_000 + at : 0;
-    const counts = { messages, messages_ready: messages, messages_unacknowledged: 0, consumers: at % 2 };
+    const counts = {
+      messages,
+      messages_ready: messages,
+      messages_unacknowledged: 0,
+      consumers: at % 2,
+      messages_details: { rate: messages === 0 ? 0 : 1.5 },
+    };
     return { name: `bench-${at}`, vhost: '/', type: 'classic', state: 'running', durable: true, node, ...counts };
   });
   const limits = {
@@ -71,7 +77,14 @@ async function serveCluster() {
     fd_total: 65_536,
   };
   const answers: Record<string, unknown> = {
-    overview: { node, cluster_name: 'bench', rabbitmq_version: '4.3.6', erlang_version: '27.3', listeners: [] },
+    overview: {
+      node,
+      cluster_name: 'bench',
+      rates_mode: 'basic',
+      rabbitmq_version: '4.3.6',
+      erlang_version: '27.3',
+      listeners: [],
+    },
     nodes: [{ name: node, running: true, partitions: [], being_drained: false, uptime: 1e8, ...limits }],
     whoami: { name: 'guest', tags: ['administrator'] },
     vhosts: [{ name: '/' }],
