@@ -7,8 +7,8 @@ import type { Invocation } from './invocation.js';
 /** ms that a command has to end by itself, with its own last words. */
 const grace = 1000;
 
-/** With these options, the plan of an operation starts a trial on the nodes, or holds messages. */
-const activePlans = ['trial', 'put', 'to-origin'];
+/** With these options, the plan of an operation starts a trial on the nodes, or holds or moves messages. */
+const activePlans = ['trial', 'put', 'to-origin', 'measure'];
 
 /** An operation pauses in a known state instead. */
 export function onlyReads({ command, input: { args, flags } }: Pick<Invocation, 'command' | 'input'>): boolean {

@@ -86,6 +86,7 @@ it.each([
   ['rolling-restart', ['status'], true],
   ['rolling-restart', ['plan'], true],
   ['rolling-restart', ['plan', '--trial'], false],
+  ['rolling-upgrade', ['plan', '--to', '4.2', '--migrate-queues', '--measure'], false],
   ['move-messages', ['plan', 'dead', '--to-origin'], false],
   ['rolling-restart', [], false],
   ['add-node', ['history', '20270103-095816-1198'], true],
