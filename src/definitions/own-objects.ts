@@ -8,8 +8,9 @@ import { belongsToLink } from './link-exchanges.js';
 
 /** True for an object that the broker or rabbitctl makes for itself, and that a team's file therefore does not declare. */
 export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
-  const { name, source, destination, vhost, user, value } = record;
-  if (kind === 'users') return isRelayUser(name);
+  const { name, source, destination, vhost, user, tags, value } = record;
+  // With another tag, such a user is somebody's doing, and a comparison must show it.
+  if (kind === 'users') return isRelayUser(name) && String(tags) === relayTag;
   if (kind === 'permissions' && isRelayUser(user)) return true;
   if (belongsToLink(kind, record) || belongsToMigration(kind, record)) return true;
   if ([name, source, destination, vhost].some((one) => temporary.test(String(one)))) return true;
@@ -38,6 +39,7 @@ export const isMadeAtBoot = (kind: ObjectKind, { name }: Fields): boolean =>
 
 /** The connections of `move-vhost` have a user of their own, which tells them from those of applications with any login. */
 export const relayPrefix = 'rabbitctl-relay.';
+export const relayTag = 'impersonator';
 
 export const isRelayUser = (name: unknown): boolean => String(name).startsWith(relayPrefix);
 

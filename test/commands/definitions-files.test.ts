@@ -258,6 +258,7 @@ describe('definitions in git', () => {
     const user = 'rabbitctl-relay.0a1b2c3d';
     const moving = { users: [{ name: user, tags: ['impersonator'] }], permissions: [{ vhost: 'shop', user }] };
     expect(await sorted(JSON.stringify(moving))).toBe(await sorted('{"users":[],"permissions":[]}'));
+    expect(await sorted(JSON.stringify({ users: [{ name: user, tags: ['administrator'] }] }))).toContain(user);
   });
 
   it('--prune-bindings keeps a queue in its hash ring when the weight changes', async () => {

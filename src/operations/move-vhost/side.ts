@@ -9,7 +9,7 @@ import { deleteUser, listUsers, putUser, whoAmI } from '../../api/users.js';
 import { onAbort } from '../../async/on-abort.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { openingCommand } from '../../cluster/runs/vhost-moves.js';
-import { isRelayUser, relayPrefix } from '../../definitions/own-objects.js';
+import { isRelayUser, relayPrefix, relayTag } from '../../definitions/own-objects.js';
 import { hashPassword } from '../../definitions/password-hash.js';
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -167,7 +167,7 @@ export class Side extends StateWork implements VhostRun {
   async #addRelayUser() {
     const [username, password] = [`${relayPrefix}${randomBytes(4).toString('hex')}`, randomBytes(32).toString('hex')];
     const hash = { password_hash: hashPassword(password), hashing_algorithm: 'rabbit_password_hashing_sha256' };
-    await putUser(this.api, username, { tags: 'impersonator', ...hash });
+    await putUser(this.api, username, { tags: relayTag, ...hash });
     await putPermission(this.api, this.vhost, username, { configure: '.*', write: '.*', read: '.*' });
     this.#relayUser = username;
     return { username, password };
