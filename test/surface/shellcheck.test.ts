@@ -21,3 +21,10 @@ it.skipIf(isSkipped)(
   },
   600_000,
 );
+
+it('a script that cleans up at its exit also does so after a signal, at which dash would skip the trap', () => {
+  const paths = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((path) => /\.(sh|ts)$/.test(path));
+  const traps = paths.flatMap((path) => readFileSync(`src/${path}`, 'utf8').match(/trap .* EXIT\n.*/g) ?? []);
+  expect(traps.length).toBeGreaterThan(5);
+  expect(traps.filter((lines) => !/\n *trap 'exit \d+' HUP INT TERM/.test(lines))).toEqual([]);
+});

@@ -36,6 +36,7 @@ apt_with_erlang() (
   [ -n "$version" ] || exec apt-get "$@"
   pins=$(mktemp) || exit
   trap 'rm -f "$pins"' EXIT
+  trap 'exit 143' HUP INT TERM
   printf 'Package: erlang* esl-erlang\\nPin: version %s\\nPin-Priority: 30000\\n\\n' "$version" >"$pins" || exit
   eval "$(apt-config shell own Dir::Etc::Preferences/f)"
   [ ! -r "$own" ] || cat "$own" >>"$pins"

@@ -207,6 +207,7 @@ const previewScript = `${preferErlangFunction}
 erlang=$1; shift
 lists=$(mktemp -d) || exit
 trap 'rm -rf "$lists"' EXIT
+trap 'exit 143' HUP INT TERM
 chmod 755 "$lists" && mkdir "$lists/partial" || exit
 options="-o Dir::State::lists=$lists -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache="
 apt-get $options -qq update >&2

@@ -19,6 +19,7 @@ fetch() {
 }
 before=$(mktemp) || exit
 trap 'rm -f "$before"' EXIT
+trap 'exit 143' HUP INT TERM
 new=
 if ! staged "$@"; then
   simulate "$@" || { echo "$changes"; exit 100; }

@@ -13,6 +13,7 @@ set_version() (
   rights() { ls -ln "$1" | awk '{ print $1, $2, $3, $4 }'; }
   copy=$(mktemp "$file.XXXXXX" 2>/dev/null) && cp -p "$file" "$copy" 2>/dev/null
   trap 'rm -f "$copy"' EXIT
+  trap 'exit 143' HUP INT TERM
   # A rename cannot leave half a file, but only root can give the copy another user's name.
   if [ -n "$copy" ] && [ "$(rights "$copy")" = "$(rights "$file")" ]; then printf %s "${new%.}" >"$copy" && mv "$copy" "$file"
   else printf %s "${new%.}" >"$file"; fi

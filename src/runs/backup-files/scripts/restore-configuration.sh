@@ -4,6 +4,7 @@
 umask 022
 new=$(mktemp -d) || exit
 trap 'rm -rf -- "$new"' EXIT
+trap 'exit 143' HUP INT TERM
 tar -C "$new" -xzpf - && files=$(cd "$new" && find . ! -type d) || exit
 links=$(printf '%s\n' "$files" | while IFS= read -r file; do
   file=${file#.}
