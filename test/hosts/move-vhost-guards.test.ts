@@ -40,6 +40,25 @@ withLab('3.13', 'move-vhost from', (older) =>
       expect(await killVhostMove(await open(), 7, at)).toBeGreaterThan(0);
     });
 
+    test('a half-created virtual host is started, or pauses the run if it lacks exchanges', async () => {
+      const { vhost, blue, green, type } = await open();
+      const evaluate = async (code: string) =>
+        expect(await first(newer).run(['rabbitmqctl', 'eval', `V = <<"${vhost}">>, ${code}.`])).toMatchObject({
+          code: 0,
+        });
+      await blue.fill('orders', 5);
+      await green.ask('PUT', 'vhosts/V', {});
+      await evaluate(
+        'ok = rabbit_exchange:delete({resource, V, exchange, <<"amq.rabbitmq.trace">>}, false, <<"test">>)',
+      );
+      const advised = /creation was cut off[\s\S]*?: rabbitctl (.*)/.exec(await type(there, 75))?.[1];
+      await type(String(advised));
+      await evaluate('ok = rabbit_vhost:add(V, <<"test">>), rabbit_vhost_sup_sup:stop_and_delete_vhost(V)');
+      expect(Object.values((await green.ask('GET', 'vhosts/V')).cluster_state as object)).toEqual(['stopped']);
+      await type(`${resume} --yes`);
+      expect(await green.numbers('orders')).toEqual(range(5));
+    });
+
     test('mirrors block, and come back with the policy that was changed since', async () => {
       const { blue, green, type } = await open();
       const definition = { 'ha-mode': 'all', 'max-length': 900, 'alternate-exchange': 'amq.fanout' };

@@ -15,6 +15,7 @@ import type { Settings } from '../../queues/quorum/settings.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { demandOneSide } from '../../runs/steps/one-side.js';
 import { addBinding, grouped } from '../../runs/vhosts/bindings.js';
+import { demandWholeVhost } from '../../runs/vhosts/half-created.js';
 import { grant, returnPermissions } from '../../runs/vhosts/permissions.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -64,6 +65,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   const { vhost, copies, defaultQueueType: type } = record;
   await run.save();
   const { description = '', tags = [] } = await getVhost(api, vhost);
+  await demandWholeVhost(api, into, commandToType('delete_vhost', [into]));
   await putVhost(api, into, {
     description,
     ...(tags.length > 0 && { tags: String(tags) }),

@@ -11,8 +11,9 @@ import { loadFlowNotes, saveFlowNotes } from '../../runs/steps/application-notes
 import { demandOneSide } from '../../runs/steps/one-side.js';
 import { runHook } from '../../runs/steps/run-hook.js';
 import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
+import { demandWholeVhost } from '../../runs/vhosts/half-created.js';
 import { borrowPermissions } from '../../runs/vhosts/permissions.js';
-import { lines } from '../../text/advice.js';
+import { commandInCluster, lines } from '../../text/advice.js';
 import type { Broker } from '../../versions/refusals/refusals.js';
 import { checkArrival, expectedCounts } from './arrival.js';
 import { faultOf } from './both-sides.js';
@@ -131,6 +132,7 @@ export class Move {
 
   async #prepareTarget(): Promise<void> {
     const { target } = this;
+    await demandWholeVhost(target.api, target.vhost, commandInCluster(target.name, 'delete_vhost', [target.vhost]));
     await copyVhost(target, ...(await this.#read()));
     await borrowPermissions(target, target.vhost);
   }

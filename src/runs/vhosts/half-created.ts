@@ -1,0 +1,23 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { listQueues } from '../../api/queues.js';
+import { listExchangeNames } from '../../api/topology.js';
+import { listVhosts, startVhost } from '../../api/vhosts.js';
+import { CheckFailed } from '../../errors.js';
+
+/** The broker declares this one last, and then starts the virtual host. */
+const lastBuiltIn = 'amq.rabbitmq.trace';
+
+/**
+ * The broker stops creating a virtual host when the client's connection ends, and a second request does not finish the
+ * work. Starts such a virtual host, or throws CheckFailed: no client can declare the built-in exchanges.
+ */
+export async function demandWholeVhost(api: ManagementApi, name: string, deleteCommand: string): Promise<void> {
+  const vhost = (await listVhosts(api, ['name', 'cluster_state'])).find((one) => one.name === name);
+  if (vhost === undefined || (await listQueues(api, name, ['name'])).length > 0) return;
+  if (!(await listExchangeNames(api, name)).includes(lastBuiltIn))
+    throw new CheckFailed(`virtual host ${name} lacks built-in exchanges, because its creation was cut off`, {
+      hint: `It has no queues. Delete it, and the run creates it again when you resume: ${deleteCommand}`,
+    });
+  for (const [node, state] of Object.entries(vhost.cluster_state ?? {}))
+    if (state === 'stopped') await startVhost(api, name, node);
+}
