@@ -9,7 +9,7 @@ import { belongsToLink } from './link-exchanges.js';
 /** True for an object that the broker or rabbitctl makes for itself, and that a team's file therefore does not declare. */
 export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
   const { name, source, destination, vhost, user, tags, value } = record;
-  // With another tag, such a user is somebody's doing, and a comparison must show it.
+  // `move-vhost` gives its user only this tag. A comparison must show a user who has that name and other tags.
   if (kind === 'users') return isRelayUser(name) && String(tags) === relayTag;
   if (kind === 'permissions' && isRelayUser(user)) return true;
   if (belongsToLink(kind, record) || belongsToMigration(kind, record)) return true;
