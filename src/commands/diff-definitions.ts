@@ -15,7 +15,7 @@ import {
 } from '../definitions/differences.js';
 import { permissionKinds } from '../definitions/document.js';
 import { jsonPieces, writePieces } from '../definitions/lazy-list.js';
-import { isMadeAtBoot, isOwnObject } from '../definitions/own-objects.js';
+import { isMadeAtBoot, ownObjectsAmong } from '../definitions/own-objects.js';
 import { placeForComparison } from '../definitions/placement.js';
 import {
   type DefinitionsFile,
@@ -139,13 +139,15 @@ async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
     checkPermissions(input, [first, second]);
   const [firstIsFile, secondIsFile] = [args.first, args.second].map((source) => source !== undefined && isFile(source));
   const onlyInCluster = firstIsFile === secondIsFile ? undefined : firstIsFile ? 'added' : 'removed';
+  const users = [first, second].flatMap(({ objects }) => [...objects.ofKind('users')].map(({ record }) => record));
+  const isOwn = ownObjectsAmong(users);
   const options: CompareOptions = {
     ignorePasswords: flags['ignore-passwords'],
     ignore,
     vhost,
     withPermissions: flags['with-permissions'],
     skips: ({ object: { kind, record }, change }) =>
-      (change !== 'changed' && isOwnObject(kind, record)) || (change === onlyInCluster && isMadeAtBoot(kind, record)),
+      (change !== 'changed' && isOwn(kind, record)) || (change === onlyInCluster && isMadeAtBoot(kind, record)),
   };
   const differences = await compareUntilAborted(one, other, options, signal);
   return { names: [first.name, second.name] as const, differences, exitCode: differences.length === 0 ? 0 : 1 };

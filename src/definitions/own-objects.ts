@@ -31,6 +31,12 @@ export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
   }
 }
 
+/** Like `isOwnObject`, but not for the permissions of those `users` who only have the name of the user of a move. */
+export function ownObjectsAmong(users: readonly Fields[]): typeof isOwnObject {
+  const others = new Set(users.filter((user) => !isOwnObject('users', user)).map(({ name }) => name));
+  return (kind, record) => !(kind === 'permissions' && others.has(record.user)) && isOwnObject(kind, record);
+}
+
 /** True for an object that a broker makes from its configuration, and that a file may declare too. */
 export const isMadeAtBoot = (kind: ObjectKind, { name }: Fields): boolean =>
   kind === 'vhosts'

@@ -4,7 +4,7 @@ import { parseJson, printJson } from '../api/json.js';
 import { canonicalJson } from './defined-objects.js';
 import { isPlainObject } from './differences.js';
 import { kindSpecs, listOf, withoutKeys } from './document.js';
-import { isOwnObject } from './own-objects.js';
+import { ownObjectsAmong } from './own-objects.js';
 
 /** Sorts and indents an export, and omits what changes while the definitions stay the same. Holds it in memory. */
 export async function* sortedExport(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
@@ -18,8 +18,9 @@ const aboutExporter =
 
 function sortedList(document: Fields, kind: ObjectKind): readonly Fields[] {
   const part = (value: unknown) => (typeof value === 'string' ? value : canonicalJson(value ?? null));
+  const isOwn = ownObjectsAmong(listOf(document, 'users'));
   return listOf(document, kind)
-    .filter((object) => !isOwnObject(kind, object))
+    .filter((object) => !isOwn(kind, object))
     .map((object) => [kindSpecs[kind].key.map((field) => part(object[field])).join('\0'), object] as const)
     .sort(byKey)
     .map(([, object]) => withSortedTags(object));

@@ -258,7 +258,10 @@ describe('definitions in git', () => {
     const user = 'rabbitctl-relay.0a1b2c3d';
     const moving = { users: [{ name: user, tags: ['impersonator'] }], permissions: [{ vhost: 'shop', user }] };
     expect(await sorted(JSON.stringify(moving))).toBe(await sorted('{"users":[],"permissions":[]}'));
-    expect(await sorted(JSON.stringify({ users: [{ name: user, tags: ['administrator'] }] }))).toContain(user);
+    expect(await diff(moving)).toMatchObject({ code: 0 });
+    const namesake = { ...moving, users: [{ name: user, tags: ['administrator'] }] };
+    expect(JSON.parse(await sorted(JSON.stringify(namesake)))).toEqual(namesake);
+    expect(JSON.parse((await diff(namesake, '-o', 'json')).stdout).differences).toHaveLength(2);
   });
 
   it('--prune-bindings keeps a queue in its hash ring when the weight changes', async () => {
