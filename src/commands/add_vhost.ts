@@ -11,7 +11,7 @@ import { ifNotExists } from '../cli/flags/scripts.js';
 import { withPartialProgress } from '../cli/support/explain-errors.js';
 import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import { commandToType } from '../text/advice.js';
+import { commandToType, lines } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class AddVhost extends BaseCommand<typeof AddVhost> {
@@ -56,7 +56,10 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
       if (!isOutcomeUnknown(cause)) throw cause;
       throw withPartialProgress(
         cause,
-        `The virtual host may have been created anyway, with full permissions for ${creator}. To revoke them: ${clear}`,
+        lines(
+          `The virtual host may have been created anyway, with full permissions for ${creator}. To revoke them: ${clear}`,
+          `It may also be incomplete, which a second add_vhost does not mend. If nobody uses it yet, delete it first: ${commandToType('delete_vhost', [args.vhost])}`,
+        ),
         {
           sameInJson: true,
         },

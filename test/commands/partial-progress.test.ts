@@ -58,6 +58,7 @@ describe('partial progress', () => {
     const { error } = await runCommand(addVhost, { args: { vhost: 'shop' }, answers });
     expect(error).toMatchObject({ exitCode: failure.exitCode, message: failure.message });
     expect(error?.hint).toContain('rabbitctl clear_permissions -p shop ops');
+    expect(error?.hint).toMatch(/incomplete.*rabbitctl delete_vhost shop/);
   });
 
   it('is not reported if the request to create it was never sent', async () => {

@@ -51,8 +51,10 @@ withLab('3.13', 'move-vhost from', (older) =>
       await evaluate(
         'ok = rabbit_exchange:delete({resource, V, exchange, <<"amq.rabbitmq.trace">>}, false, <<"test">>)',
       );
-      const advised = /creation was cut off[\s\S]*?: rabbitctl (.*)/.exec(await type(there, 75))?.[1];
-      await type(String(advised));
+      const paused = await type(there, 75);
+      const saving = /save them: rabbitctl (.*) FILE/.exec(paused)?.[1];
+      expect(await type(`${saving} -`)).toContain(`"${vhost}"`);
+      await type(String(/creation was cut off[\s\S]*?you resume: rabbitctl (.*)/.exec(paused)?.[1]));
       await evaluate('ok = rabbit_vhost:add(V, <<"test">>), rabbit_vhost_sup_sup:stop_and_delete_vhost(V)');
       expect(Object.values((await green.ask('GET', 'vhosts/V')).cluster_state as object)).toEqual(['stopped']);
       await type(`${resume} --yes`);

@@ -65,7 +65,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   const { vhost, copies, defaultQueueType: type } = record;
   await run.save();
   const { description = '', tags = [] } = await getVhost(api, vhost);
-  await demandWholeVhost(api, into, commandToType('delete_vhost', [into]));
+  await demandWholeVhost(api, into, commandToType);
   await putVhost(api, into, {
     description,
     ...(tags.length > 0 && { tags: String(tags) }),

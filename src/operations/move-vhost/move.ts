@@ -132,7 +132,7 @@ export class Move {
 
   async #prepareTarget(): Promise<void> {
     const { target } = this;
-    await demandWholeVhost(target.api, target.vhost, commandInCluster(target.name, 'delete_vhost', [target.vhost]));
+    await demandWholeVhost(target.api, target.vhost, (...call) => commandInCluster(target.name, ...call));
     await copyVhost(target, ...(await this.#read()));
     await borrowPermissions(target, target.vhost);
   }
