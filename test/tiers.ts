@@ -48,6 +48,7 @@ export const sweepFiles = [
   'hosts/compose-file.test.ts',
   'hosts/delete-vhost.test.ts',
   'hosts/doctor-faults.test.ts',
+  'hosts/drain-clients.test.ts',
   'hosts/drop-in.test.ts',
   'hosts/ended-elsewhere.test.ts',
   'hosts/examples.test.ts',

@@ -13,7 +13,7 @@ export const drainTexts: RunTexts = {
   nodeVersions: runningVersionText,
   nodeProgress: leadersText,
   course: () =>
-    'The node is checked and drained: its clients are disconnected and leaders move to the other nodes. It keeps running and stays drained until you revive it.',
+    'The node is checked and drained: its clients are disconnected, except those of the stream protocol, and leaders move to the other nodes. It keeps running and stays drained until you revive it.',
   question: (plan) => `Drain ${nodeNames(plan)} of ${plan.cluster}?`,
   nothing: (plan) => `${nodeNames(plan)} is already drained. ${reviveHint(plan)}`,
   done: (plan) => ({

@@ -1,10 +1,8 @@
-import { listClientConnections } from '../../api/connections.js';
 import { listFeatureFlags } from '../../api/feature-flags.js';
-import { path } from '../../api/management-api.js';
 import { listQueueRecords } from '../../api/queues.js';
-import { expectList } from '../../api/shapes.js';
 import { runningVersion } from '../../checks/facts/node-queries.js';
 import { drainedNodes, isDrained } from '../../checks/facts/views.js';
+import { joinNames } from '../../checks/finding.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, TimedOut, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -13,6 +11,7 @@ import { Paused } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import type { PollAnswer } from '../engine/wait-until.js';
+import { type RemainingClients, watchClients } from './drained-clients.js';
 import { awaitQuorumSafe } from './replicas.js';
 import { noteConsumers } from './watch-consumers.js';
 import { noteFlows } from './watch-flows.js';
@@ -109,40 +108,29 @@ export const verifyDrain: Step = {
   state: 'verify-drain',
   applies: canDrain,
   isDone: (facts) => hasReachedPhase(facts, 'stopping'),
-  perform: (context) => {
+  perform: async (context) => {
     const { engine, member } = context;
-    let clients = Number.POSITIVE_INFINITY;
+    const askForClients = watchClients(member);
+    let streams: RemainingClients['streams'] = [];
     const ask = async (peer: Member): Promise<PollAnswer> => {
       if (!(await drainedNodes(peer)).has(member.name)) return `${peer.name} does not see it drained`;
-      clients = await countClients(peer, member.name, clients);
-      if (clients > 0) return { reason: `${counted(clients, 'connection')} to close`, left: clients, unit: 'clients' };
-      return checkLeadersMoved(peer, context);
+      const { closing, ...staying } = await askForClients(peer);
+      streams = staying.streams;
+      if (closing.length === 0) return checkLeadersMoved(peer, context);
+      const reason = `${counted(closing.length, 'connection')} to close${usersOf(closing)}`;
+      return { reason, left: closing.length, unit: 'clients' };
     };
-    return context.wait(() => engine.fromPeers(member, ask));
+    await context.wait(() => engine.fromPeers(member, ask));
+    if (streams.length > 0)
+      context.note(
+        `a drain does not close the stream protocol; open until the node stops: ${counted(streams.length, 'connection')}${usersOf(streams)}`,
+      );
   },
 };
 
-interface Connection {
-  readonly name?: string;
-  readonly node?: string;
-  readonly type?: string;
-  readonly client_properties?: Readonly<Record<string, unknown>>;
-}
-
-/**
- * A drain does not close internal connections as it closes clients: direct or marked ones
- * (rabbit_networking:local_connections/0). Without statistics, only its name, a process id, marks a direct one.
- */
-const isClosedByDrain = ({ name, type, client_properties }: Connection): boolean =>
-  type !== 'direct' && !name?.startsWith('<') && client_properties?.['ignore-maintenance'] !== true;
-
-/** Only the statistics show which connections a drain keeps. They are costly, so they wait until the count stops falling. */
-async function countClients({ node: { api } }: Member, node: string, before: number): Promise<number> {
-  const countIn = (all: readonly Connection[]) => all.filter((one) => one.node === node && isClosedByDrain(one)).length;
-  const tracked = countIn(await listClientConnections(api));
-  if (tracked === 0 || tracked < before) return tracked;
-  const query = { columns: 'name,node,type,client_properties' };
-  return countIn(expectList(api, await api.request('GET', path`connections`, { query })));
+function usersOf(connections: readonly { readonly user?: string }[]): string {
+  const users = [...new Set(connections.flatMap(({ user }) => user ?? []))];
+  return users.length === 0 ? '' : `, of ${joinNames(users)}`;
 }
 
 async function checkLeadersMoved(peer: Member, { member, engine }: NodeContext): Promise<PollAnswer> {
