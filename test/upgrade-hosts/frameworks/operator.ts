@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { typeLine } from '../../hosts/typed-lines.js';
 import type { Lab } from '../../lab/lab.js';
+import { reportToStderr } from '../../lab/report.js';
 
 interface Decision {
   readonly kind: 'blocker' | 'warning' | 'confirmation' | 'pause';
@@ -91,6 +92,7 @@ export class Operator {
       if (code === 0) return output;
       expect({ code, isLast: pauses === 6 }, output.slice(-8000)).toEqual({ code: 75, isLast: false });
       const pause = output.slice(output.lastIndexOf('Paused in '));
+      reportToStderr(pause);
       const text = pause.split('\n')[0] ?? '';
       this.#decide({ kind: 'pause', owner: 'all', text });
       await atPause();
