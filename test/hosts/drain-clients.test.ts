@@ -21,6 +21,8 @@ async function openSession({ username, password }: Lab, address: string): Promis
   const [open, begin] = [frame('00', '10', '01a10163'), frame('00', '11', '04404352645264')];
   const socket = connect(5672, address).setEncoding('hex');
   onTestFinished(() => void socket.destroy());
+  // From 4.0, the drain resets this connection.
+  socket.on('error', () => {});
   let answers = '';
   socket.on('data', (bytes) => {
     answers += bytes;
