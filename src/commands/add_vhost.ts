@@ -58,7 +58,7 @@ export default class AddVhost extends BaseCommand<typeof AddVhost> {
         cause,
         lines(
           `The virtual host may have been created anyway, with full permissions for ${creator}. To revoke them: ${clear}`,
-          `It may also be incomplete, which a second add_vhost does not mend. If nobody uses it yet, delete it first: ${commandToType('delete_vhost', [args.vhost])}`,
+          `The virtual host may also be incomplete, and add_vhost does not complete an existing one. If nobody uses the virtual host yet, delete it before you add it again: ${commandToType('delete_vhost', [args.vhost])}`,
         ),
         {
           sameInJson: true,
