@@ -35,7 +35,7 @@ export interface WatchedFlow extends FlowName {
   readonly mayChangeName?: boolean;
   /** A consumer works off messages that no steady flow replaces. */
   readonly isBacklog?: boolean;
-  /** Absent while it flows. `silent` has paused the run; an `ended` flow stays only for the run's last lines. */
+  /** Absent while it flows. `silent` has paused the run; an `ended` flow is no longer judged. */
   readonly status?: 'silent' | 'accepted' | 'ended' | undefined;
   /** The cluster did not answer at the last judgement, so its silence is not proven. */
   readonly isUnmeasured?: boolean;
@@ -198,11 +198,18 @@ export function followFlow(flow: WatchedFlow, { flows, stepMs }: Measurement, la
  */
 export type FlowState = 'flowing' | 'idle' | 'over' | 'silent';
 
-/** Judges flows that have followed the measurement. A sample after `since` proves that a flow has survived the step. */
+/** The keys of what the consumers of a backlog publish. */
+export const workerKeys = ({ isBacklog, vhost, clients }: WatchedFlow): readonly string[] =>
+  isBacklog ? clients.map(({ user }) => keyOf({ vhost, direction: 'publish', user })) : [];
+
+/**
+ * Judges flows that have followed the measurement. A sample after `since` proves that a flow has survived the step.
+ * A backlog may have `ended` at an earlier look, while the last results of its worker still showed.
+ */
 export function judgeFlows(
   watched: readonly WatchedFlow[],
   now: Measurement,
-  { since, lagMs }: { readonly since: number; readonly lagMs: number },
+  { since, lagMs, ended }: { readonly since: number; readonly lagMs: number; readonly ended: readonly WatchedFlow[] },
 ): ReadonlyMap<WatchedFlow, FlowState> {
   const stateOf = (flow: WatchedFlow): FlowState => {
     if (flow.lastAt > since && isMoving(flow, now, lagMs)) return 'flowing';
@@ -214,10 +221,9 @@ export function judgeFlows(
   };
   const states = new Map(watched.map((flow) => [flow, stateOf(flow)]));
   // What a worker publishes ends with its backlog, and the broker does not say where that went.
-  const keys = new Set(watched.map(keyOf));
-  const workedOff = watched
-    .filter((flow) => flow.isBacklog && states.get(flow) === 'over')
-    .filter(({ vhost, clients }) => clients.some(({ user }) => keys.has(keyOf({ vhost, direction: 'publish', user }))));
+  const keys = new Set([...watched, ...ended].map(keyOf));
+  const over = [...watched.filter((flow) => states.get(flow) === 'over'), ...ended];
+  const workedOff = over.filter((flow) => workerKeys(flow).some((key) => keys.has(key)));
   for (const [flow, state] of states) {
     const endedWith = ({ vhost, lastAt }: WatchedFlow) =>
       vhost === flow.vhost && Math.abs(lastAt - flow.lastAt) <= lagMs;

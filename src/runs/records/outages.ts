@@ -82,7 +82,9 @@ export function silencesOf(some: readonly WatchedFlow[], all: readonly WatchedFl
 
 /** The users that were silent like the queue come first. They are the only ones if their rate explains the queues' rate. */
 function likelyPublishers(queue: WatchedFlow, all: readonly WatchedFlow[]): readonly FlowClient[] {
-  const flows = all.filter(({ vhost, direction }) => vhost === queue.vhost && direction === 'publish');
+  const flows = all
+    .filter(({ vhost, direction }) => vhost === queue.vhost && direction === 'publish')
+    .filter((flow) => flow.status !== 'ended' || wasSilent(flow));
   const alike = flows.filter((flow) => wasSilent(flow) && isSilent(flow) === isSilent(queue));
   const rate = (isUser: boolean) =>
     alike.reduce((sum, { user, pace }) => sum + ((user !== undefined) === isUser ? 1 / pace : 0), 0);

@@ -12,6 +12,7 @@ import {
   measureFlows,
   steadyFlows,
   type WatchedFlow,
+  workerKeys,
 } from '../../checks/applications/steady-flows.js';
 import { readClusterFlow, readStatisticsInterval, type Window } from '../../checks/facts/flows.js';
 import { joinNames } from '../../checks/finding.js';
@@ -152,7 +153,10 @@ export async function watchFlows(
     if (silent.has(flow)) return { ...flow, isUnmeasured, status: blocking.has(flow) ? 'silent' : 'accepted' };
     return { ...flow, isUnmeasured: false, status: isWatched(flow) && !seen.over.has(flow) ? undefined : 'ended' };
   });
-  const kept = flows.filter((flow) => isWatched(flow) || (flow.silentMs > 0 && !flow.mayChangeName));
+  // An ended flow stays for the run's last lines, or to explain why the results of a backlog end.
+  const workers = new Set(flows.flatMap(workerKeys));
+  const isTelling = (flow: WatchedFlow) => flow.silentMs > 0 || flow.isBacklog || workers.has(keyOf(flow));
+  const kept = flows.filter((flow) => isWatched(flow) || (isTelling(flow) && !flow.mayChangeName));
   saveFlowNotes(engine, { ...seen.notes, flows: kept, ...(blocking.size === 0 && judged()) });
   const problem = `messages that flowed steadily before ${open?.step ?? 'the last step'} ${seen.failure ?? 'do not flow again'}`;
   const changed = flows.filter(({ status }, at) => status === 'accepted' && stored.flows[at]?.status !== 'accepted');
@@ -186,13 +190,13 @@ async function look(engine: Engine, before: FlowNotes, returned: Set<string>) {
     const { open, interval } = notes;
     const lagMs = lagOf(interval);
     const isTouched = ({ vhost }: WatchedFlow) => open !== undefined && (open.vhost ?? vhost) === vhost;
-    const watched = notes.flows.filter(isWatched);
+    const [watched, ended] = [notes.flows.filter(isWatched), notes.flows.filter((flow) => !isWatched(flow))];
     const states = new Map([
-      ...judgeFlows(watched.filter(isTouched), now, { since: (open?.stoppedAt ?? 0) + lagMs, lagMs }),
+      ...judgeFlows(watched.filter(isTouched), now, { since: (open?.stoppedAt ?? 0) + lagMs, lagMs, ended }),
       ...judgeFlows(
         watched.filter((flow) => !isTouched(flow)),
         now,
-        { since: 0, lagMs },
+        { since: 0, lagMs, ended },
       ),
     ]);
     const isOver = (flow: WatchedFlow) =>
