@@ -74,10 +74,9 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
     applications.startFrameworks(time);
     applications.startFourthCompany();
   };
-  const restartAll = async (time: 'first' | 'last' = 'first') => {
-    await applications.stopClients();
-    if (time === 'last') await applications.stopClients(['mesh']);
-    startAll(time);
+  const atPause = async (isMoleculer: boolean) => {
+    await applications.stopClients(isMoleculer ? ['mesh'] : undefined);
+    startAll();
   };
 
   /** Returns the flows that still fail `isGood` after three minutes. It throws nothing, so that the story goes on. */
@@ -128,17 +127,19 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
   test('stage 5: one command reaches 4.3', async () => {
     startAll();
     expect(await idle(flows)).toEqual([]);
-    expect(await besideHarmlessClients(lab, () => operator.upgrade(restartAll))).toContain(`the nodes run ${newest}`);
+    expect(await besideHarmlessClients(lab, () => operator.upgrade(atPause))).toContain(`the nodes run ${newest}`);
   });
 
   test('stage 6: the nodes restart once more, and then the applications', async () => {
     startAll();
     expect.soft(await idle(flows), 'idle after the upgrade').toEqual([]);
     const plan = await until('a restart to pass its checks', () => type('rolling-restart plan'), { every: 3000 });
-    await operator.restart(plan, restartAll);
+    await operator.restart(plan, atPause);
     expect.soft(await idle(flows), 'idle after the restart of the nodes').toEqual([]);
 
-    await restartAll('last');
+    await applications.stopClients();
+    await applications.stopClients(['mesh']);
+    startAll('last');
     const all = [...flows, ...lateFlows];
     expect.soft(await idle(all), 'idle after their own restart').toEqual([]);
     // Each flow sends for longer than the leases of the delay queues last, and must then deliver every message.

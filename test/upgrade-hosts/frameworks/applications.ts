@@ -114,7 +114,7 @@ export class Applications extends Programs {
     for (const name of ['office', 'mesh']) this.#start(name, [process.execPath, here(`fourth-company/${name}.cjs`)]);
   }
 
-  /** Stops these programs, or all but the balancer and Moleculer, which must recover by itself. */
+  /** Stops these programs, or all but the balancer and Moleculer. */
   async stopClients(
     names: readonly string[] = [...this.#started].filter((name) => name !== 'haproxy' && name !== 'mesh'),
   ): Promise<void> {

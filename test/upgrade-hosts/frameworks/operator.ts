@@ -20,6 +20,9 @@ interface Notes {
   plans: Record<string, string>;
 }
 
+/** Restarts the applications. Moleculer's hang is a stated limit, and the cure is to restart it alone. */
+type AtPause = (isMoleculer: boolean) => Promise<void>;
+
 const commandsIn = (text: string): readonly string[] => text.match(/(?<=^ +|: +)(rabbitctl|echo) .*/gm) ?? [];
 const isUpgrade = (line: string) => line.startsWith('rabbitctl rolling-upgrade');
 
@@ -70,12 +73,12 @@ export class Operator {
     }
   }
 
-  async upgrade(atPause: () => Promise<void>): Promise<string> {
+  async upgrade(atPause: AtPause): Promise<string> {
     this.#decide({ kind: 'confirmation', owner: 'all', text: this.notes.upgrade });
     return this.#runToEnd(`${this.notes.upgrade} --skip-trial --yes`, atPause);
   }
 
-  async restart(plan: string, atPause: () => Promise<void>): Promise<string> {
+  async restart(plan: string, atPause: AtPause): Promise<string> {
     this.#keepPlan('restart', plan);
     return this.#runToEnd('rabbitctl rolling-restart --yes', atPause);
   }
@@ -86,7 +89,7 @@ export class Operator {
   }
 
   /** Resumes after each pause: with the printed override, if a plain resume has paused in the same way. */
-  async #runToEnd(first: string, atPause: () => Promise<void>): Promise<string> {
+  async #runToEnd(first: string, atPause: AtPause): Promise<string> {
     for (let [line, before, pauses] = [first, '', 0]; ; pauses++) {
       const { code, output } = await this.type(line);
       if (code === 0) return output;
@@ -94,8 +97,10 @@ export class Operator {
       const pause = output.slice(output.lastIndexOf('Paused in '));
       reportToStderr(pause);
       const text = pause.split('\n')[0] ?? '';
-      this.#decide({ kind: 'pause', owner: 'all', text });
-      await atPause();
+      const silent = / do not flow again:\n((?: {2}.*\n)+)/.exec(pause)?.[1]?.trimEnd().split('\n');
+      const isMoleculer = silent?.every((one) => / in mesh\b/.test(one)) ?? false;
+      this.#decide({ kind: 'pause', owner: isMoleculer ? 'frameworks' : 'all', text });
+      await atPause(isMoleculer);
       const resumes = commandsIn(pause).filter((one) => / resume\b/.test(one));
       line = (text === before ? resumes.find((one) => one.includes('--allow-')) : undefined) ?? resumes.at(-1) ?? '';
       expect(line, pause).not.toBe('');
