@@ -5,6 +5,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type Engine, Paused } from '../../../src/runs/engine/engine.js';
 import { noteFlows, watchFlows } from '../../../src/runs/steps/watch-flows.js';
 
+type Asked = { query: Record<string, number> };
+
 interface Story {
   /** When the worker stops, in seconds after the start of the run, and how many messages it leaves. */
   readonly end: number;
@@ -43,8 +45,8 @@ async function pauseOf({ end, left = 0, vhost, later }: Story): Promise<string |
     ];
   };
   const api = {
-    request: async (_method: string, path: string, { query }: any) => answer(path, query),
-    async *items(path: string, { query }: any) {
+    request: async (_method: string, path: string, { query }: Asked) => answer(path, query),
+    async *items(path: string, { query }: Asked) {
       yield answer(path, query);
     },
   };
