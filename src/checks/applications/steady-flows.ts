@@ -221,12 +221,20 @@ export function judgeFlows(
   };
   const states = new Map(watched.map((flow) => [flow, stateOf(flow)]));
   // What a worker publishes ends with its backlog, and the broker does not say where that went.
-  const keys = new Set([...watched, ...ended].map(keyOf));
-  const over = [...watched.filter((flow) => states.get(flow) === 'over'), ...ended];
-  const workedOff = over.filter((flow) => workerKeys(flow).some((key) => keys.has(key)));
+  const byKey = new Map([...ended, ...watched].map((flow) => [keyOf(flow), flow]));
+  const endTogether = (one: WatchedFlow, other: WatchedFlow) =>
+    one.vhost === other.vhost && Math.abs(one.lastAt - other.lastAt) <= lagMs;
+  const hasResults = (backlog: WatchedFlow) =>
+    workerKeys(backlog)
+      .flatMap((key) => byKey.get(key) ?? [])
+      .some((worker) => worker.status !== 'ended' || endTogether(worker, backlog));
+  const workedOff = [...watched.filter((flow) => states.get(flow) === 'over'), ...ended].filter(hasResults);
   for (const [flow, state] of states) {
-    const endedWith = ({ vhost, lastAt }: WatchedFlow) =>
-      vhost === flow.vhost && Math.abs(lastAt - flow.lastAt) <= lagMs;
+    const isPublisher = flow.direction === 'publish' && flow.user !== undefined;
+    // The step came after an ended backlog, and may have silenced another user.
+    const endedWith = (backlog: WatchedFlow) =>
+      endTogether(backlog, flow) &&
+      (backlog.status !== 'ended' || !isPublisher || workerKeys(backlog).includes(keyOf(flow)));
     const mayFollow = flow.direction === 'publish' || flow.queue === undefined || state === 'idle';
     if (state !== 'flowing' && mayFollow && workedOff.some(endedWith)) states.set(flow, 'over');
   }

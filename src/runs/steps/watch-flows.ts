@@ -102,7 +102,7 @@ function hasEndedByItself(flow: WatchedFlow, { judgedAt, interval }: FlowNotes, 
 /** Measures the time since the last look. Throws CheckFailed without rates, and API errors. */
 async function follow({ cluster, clock }: Engine, notes: FlowNotes, more = 0) {
   const lag = lagOf(notes.interval);
-  const unseen = notes.flows.length === 0 ? 0 : clock.now() - notes.lookedAt;
+  const unseen = notes.flows.some(isWatched) ? clock.now() - notes.lookedAt : 0;
   const seconds = Math.min(3000, Math.max(unseen + lag, lag + 20_000) / 1000);
   // The broker's work grows with the number of samples.
   const samples = notes.flows.length + more > 500 ? 6 : 20;

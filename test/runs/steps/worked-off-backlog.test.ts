@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { judgeFlows, keyOf, type WatchedFlow } from '../../../src/checks/applications/steady-flows.js';
 import { type Engine, Paused } from '../../../src/runs/engine/engine.js';
 import { noteFlows, watchFlows } from '../../../src/runs/steps/watch-flows.js';
 
@@ -87,4 +88,21 @@ it('a worker that leaves messages behind pauses the run', async () => {
   expect(await pauseOf({ end: 5, left: 40, vhost: 'work', later: 0 })).toContain(
     'takes no messages from queue backlog',
   );
+});
+
+it.each([
+  ['has just ended', { status: 'ended' }, { status: 'ended' }],
+  ['ends now, long after its worker published', {}, { status: 'ended', lastAt: 0 }],
+] as const)('a backlog that %s does not excuse the publisher of another user', (_when, ofBacklog, ofWorker) => {
+  const flow = { vhost: 'work', direction: 'publish', clients: [], pace: 500, lastAt: 100_000, silentMs: 0 } as const;
+  const taken = { queue: 'backlog', direction: 'consume', clients: [{ user: 'worker' }], isBacklog: true } as const;
+  const [backlog, other] = [
+    { ...flow, ...taken, ...ofBacklog },
+    { ...flow, user: 'other' },
+  ];
+  const all: WatchedFlow[] = [backlog, { ...flow, user: 'worker', ...ofWorker }, other];
+  const [ended, watched] = [all.filter(({ status }) => status), all.filter(({ status }) => !status)];
+  const empty = { ...backlog, count: 0, times: [], end: 0, isSteady: false, hasMessages: false };
+  const now = { flows: new Map([[keyOf(backlog), empty]]), until: 200_000, stepMs: 2000, connections: new Set([]) };
+  expect(judgeFlows(watched, now, { since: 110_000, lagMs: 10_000, ended }).get(other)).toBe('silent');
 });

@@ -97,7 +97,7 @@ export class Operator {
       const pause = output.slice(output.lastIndexOf('Paused in '));
       reportToStderr(pause);
       const text = pause.split('\n')[0] ?? '';
-      const silent = / do not flow again:\n((?: {2}.*\n)+)/.exec(pause)?.[1]?.trimEnd().split('\n');
+      const silent = pause.match(/.*; the last was at about /g);
       const isMoleculer = silent?.every((one) => / in mesh\b/.test(one)) ?? false;
       this.#decide({ kind: 'pause', owner: isMoleculer ? 'frameworks' : 'all', text });
       await atPause(isMoleculer);
