@@ -22,7 +22,7 @@ import {
 
 /** Finds shovels that do not run. */
 export const checkShovels = (snapshot: Snapshot): Promise<Outcome> =>
-  withPlugin(snapshot, 'shovels', 'shovel', async ({ api, name: asked }) => {
+  withPlugin(snapshot, 'shovels', 'shovel', async ({ api, name: asked }, nodes) => {
     const [reported, defined] = await Promise.all([listShovels(api), definedShovels(api)]);
     // A shovel that has moved leaves its last state on the former node, and one that keeps crashing may have no state.
     const running = new Set(reported.filter(({ state = '' }) => !stoppedStates.includes(state)).map(keyOf));
@@ -33,6 +33,7 @@ export const checkShovels = (snapshot: Snapshot): Promise<Outcome> =>
     return shovelFindings(
       [...all.values()].filter((one) => exists(one) && !running.has(keyOf(one)) && !isOfRun(one.vhost, one.name)),
       asked,
+      nodes,
     );
   });
 
@@ -60,14 +61,15 @@ async function withPlugin(
   snapshot: Snapshot,
   check: 'shovels' | 'federation',
   plugin: string,
-  find: (node: Node) => Promise<readonly HealthFinding[]>,
+  find: (node: Node, running: readonly string[]) => Promise<readonly HealthFinding[]>,
 ): Promise<Outcome> {
   const rows = answering(snapshot.nodes)[0]?.view.filter(({ running }) => running) ?? [];
   if (rows.every(({ enabled_plugins: names }) => names?.every((name) => !name.includes(plugin)))) return outcome([]);
+  const running = rows.flatMap(({ name }) => name ?? []);
   const reasons: string[] = [];
   const asked = await firstNode(snapshot, check, async ({ node }) => {
     try {
-      const found = await find(node);
+      const found = await find(node, running);
       const hidden = (await snapshot.hiddenVhosts?.()) ?? [];
       if (hidden.length > 0) reasons.push(hiddenVhostsReason(hidden));
       return found;
@@ -94,7 +96,7 @@ function reasonText(state: unknown, reason: unknown): string {
   return `${state}: ${text.slice(0, 200)}${text.length > 200 ? '…' : ''}`;
 }
 
-function shovelFindings(stopped: readonly Shovel[], asked: string): readonly HealthFinding[] {
+function shovelFindings(stopped: readonly Shovel[], asked: string, nodes: readonly string[]): readonly HealthFinding[] {
   const [first] = stopped;
   if (first === undefined) return [];
   const shown = joinTexts(
@@ -103,7 +105,11 @@ function shovelFindings(stopped: readonly Shovel[], asked: string): readonly Hea
       `${queueName(vhost, name)} (${reasonText(state, reason)})`,
   );
   const status = commandToType('shovel_status', [], { node: first.node ?? asked });
-  const log = commandToType('log_tail', [], { node: first.node ?? 'NODE' });
+  const logs = (first.node === undefined ? nodes : [first.node]).map((node) => commandToType('log_tail', [], { node }));
+  const log =
+    logs.length === 1
+      ? `The log has each attempt: ${logs[0]}`
+      : ['One of these logs has each attempt:', ...logs].join('\n  ');
   return [
     {
       check: 'shovels',
@@ -112,8 +118,8 @@ function shovelFindings(stopped: readonly Shovel[], asked: string): readonly Hea
       problem: `shovels do not run: ${shown}`,
       advice:
         first.type === 'static'
-          ? `Check its URIs, logins and queues in advanced.config. The log has each attempt: ${log}`
-          : `See its state: ${status}\nThe log has each attempt: ${log}\nCheck the URIs, logins and queues of both ends. This prints passwords: ${commandToType('list_parameters', [], { vhost: first.vhost })}\nIf it is no longer needed: ${commandToType('clear_parameter', ['shovel', first.name ?? ''], { vhost: first.vhost })}`,
+          ? `Check its URIs, logins and queues in advanced.config. ${log}`
+          : `See its state: ${status}\n${log}\nCheck the URIs, logins and queues of both ends. This prints passwords: ${commandToType('list_parameters', [], { vhost: first.vhost })}\nIf it is no longer needed: ${commandToType('clear_parameter', ['shovel', first.name ?? ''], { vhost: first.vhost })}`,
     },
   ];
 }

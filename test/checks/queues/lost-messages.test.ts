@@ -126,6 +126,12 @@ describe('shovels', () => {
     ]);
   });
 
+  it('offers the log of each node if none reports the shovel', async () => {
+    const answers = { 'GET shovels': [], 'GET parameters/shovel': [{ vhost: '/', name: 'absent' }] };
+    const { findings } = await healthOf([{ view, answers }]);
+    expect(findings[0]?.advice?.match(/\S+(?= log_tail)/g)).toEqual(three);
+  });
+
   it('and links of a run are left to that run', async () => {
     const plugins = ['rabbitmq_shovel', 'rabbitmq_federation'];
     const own = [
