@@ -9,7 +9,7 @@ import { toolSays } from '../states.js';
 import { adviceFollower, health } from './follow.js';
 
 withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
-  const { run, addVhost, follow, expectGone } = adviceFollower(lab, { members: 2 });
+  const { run, addVhost, awaitText, follow, expectGone } = adviceFollower(lab, { members: 2 });
   const host = (index: number) => lab().hosts[index] as LabHost;
 
   test('a memory alarm, and memory near the limit', async () => {
@@ -82,6 +82,8 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     const clients = await clientsOf(lab(), host(0));
     onTestFinished(() => clients.close());
     await clients.longQueue();
+    // The statistics show a new consumer later than the length of its queue.
+    await awaitText(['list_consumers'], 'long\t');
     expect(await follow('list_consumers --all-vhosts', health('--queue-length', '2'))).toMatch(/^\/\tlong\t/m);
     expect(
       await follow('list_channels name prefetch_count messages_unacknowledged', health('--unacknowledged', '1')),
