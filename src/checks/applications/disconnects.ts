@@ -1,9 +1,15 @@
 import { shownName } from '../../format/visible.js';
 import { parseEntry } from './client-entry.js';
 
-/** Erlang logs an alert by itself, and later versions of RabbitMQ repeat it with the client's address. */
+/**
+ * Erlang logs an alert by itself, and later versions of RabbitMQ repeat it with the client's address. Versions of Erlang
+ * differ in the capitals of a reason.
+ */
 const alert = (side: string, reason: RegExp) =>
-  new RegExp(String.raw`^(?:\{tls_alert,\{\w+,")?TLS server: [\w .:]+ ${side} ALERT: Fatal - (?:${reason.source})`);
+  new RegExp(
+    String.raw`^(?:\{tls_alert,\{\w+,")?TLS server: [\w .:]+ ${side} ALERT: Fatal - (?:${reason.source})`,
+    'i',
+  );
 
 /** How the log's text begins if a client loses its connection or channel for a cause that pauses no run. */
 const signs = {

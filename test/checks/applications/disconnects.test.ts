@@ -43,6 +43,7 @@ it.each([
   [withPeer('Bad Record MAC\\n {record_type_mismatch,21}'), /reject the node's.*: from 10.0.0.9$/],
   [`${serverAlert}Bad Record MAC\n - {record_type_mismatch,21}`, /reject the node's/],
   [withPeer('Certificate required\\n certificate_required'), /send no TLS certificate.*: from 10.0.0.9$/],
+  [withPeer('Certificate Required\\n certificate_required'), /send no TLS certificate.*: from 10.0.0.9$/],
   [`${serverAlert}Handshake Failure\n - no_client_certificate_provided`, /send no TLS certificate/],
   [withPeer('Unknown CA\\n'), /cannot verify.*: from 10.0.0.9$/],
   [`${serverAlert}Bad Certificate\n - selfsigned_peer`, /cannot verify/],
