@@ -63,6 +63,10 @@ for (const suite of ['3.13', '4.2', 'forky'])
       await outsider.awaitBroker();
       for (const type of types)
         await throughEach((role) => awaitStatistics(role, type, { messages: 7, node: leader.node }));
+      // The stream coordinator adds a new node within 30 s. Until then, the node's own tool fails there.
+      await until('the outsider to serve streams', async () =>
+        outputOf('stream_status', await outsider.run(['rabbitmq-streams', 'stream_status', '-p', 'leader', 'stream'])),
+      );
     });
     afterAll(() => scene.operator.leave());
 
