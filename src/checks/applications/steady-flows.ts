@@ -230,11 +230,10 @@ export function judgeFlows(
       .some((worker) => worker.status !== 'ended' || endTogether(worker, backlog));
   const workedOff = [...watched.filter((flow) => states.get(flow) === 'over'), ...ended].filter(hasResults);
   for (const [flow, state] of states) {
-    const isPublisher = flow.direction === 'publish' && flow.user !== undefined;
     // The step came after an ended backlog, and may have silenced another user.
     const endedWith = (backlog: WatchedFlow) =>
       endTogether(backlog, flow) &&
-      (backlog.status !== 'ended' || !isPublisher || workerKeys(backlog).includes(keyOf(flow)));
+      (backlog.status !== 'ended' || flow.user === undefined || backlog.clients.some(({ user }) => user === flow.user));
     const mayFollow = flow.direction === 'publish' || flow.queue === undefined || state === 'idle';
     if (state !== 'flowing' && mayFollow && workedOff.some(endedWith)) states.set(flow, 'over');
   }

@@ -91,18 +91,22 @@ it('a worker that leaves messages behind pauses the run', async () => {
 });
 
 it.each([
-  ['has just ended', { status: 'ended' }, { status: 'ended' }],
-  ['ends now, long after its worker published', {}, { status: 'ended', lastAt: 0 }],
-] as const)('a backlog that %s does not excuse the publisher of another user', (_when, ofBacklog, ofWorker) => {
-  const flow = { vhost: 'work', direction: 'publish', clients: [], pace: 500, lastAt: 100_000, silentMs: 0 } as const;
-  const taken = { queue: 'backlog', direction: 'consume', clients: [{ user: 'worker' }], isBacklog: true } as const;
-  const [backlog, other] = [
-    { ...flow, ...taken, ...ofBacklog },
-    { ...flow, user: 'other' },
-  ];
-  const all: WatchedFlow[] = [backlog, { ...flow, user: 'worker', ...ofWorker }, other];
-  const [ended, watched] = [all.filter(({ status }) => status), all.filter(({ status }) => !status)];
-  const empty = { ...backlog, count: 0, times: [], end: 0, isSteady: false, hasMessages: false };
-  const now = { flows: new Map([[keyOf(backlog), empty]]), until: 200_000, stepMs: 2000, connections: new Set([]) };
-  expect(judgeFlows(watched, now, { since: 110_000, lagMs: 10_000, ended }).get(other)).toBe('silent');
-});
+  ['has just ended', 'publish', { status: 'ended' }, { status: 'ended' }],
+  ['has just ended', 'consume', { status: 'ended' }, { status: 'ended' }],
+  ['ends now, long after its worker published', 'publish', {}, { status: 'ended', lastAt: 0 }],
+] as const)(
+  'a backlog that %s does not excuse another user who ceases to %s',
+  (_when, direction, ofBacklog, ofWorker) => {
+    const flow = { vhost: 'work', direction: 'publish', clients: [], pace: 500, lastAt: 100_000, silentMs: 0 } as const;
+    const taken = { queue: 'backlog', direction: 'consume', clients: [{ user: 'worker' }], isBacklog: true } as const;
+    const [backlog, other] = [
+      { ...flow, ...taken, ...ofBacklog },
+      { ...flow, direction, user: 'other' },
+    ];
+    const all: WatchedFlow[] = [backlog, { ...flow, user: 'worker', ...ofWorker }, other];
+    const [ended, watched] = [all.filter(({ status }) => status), all.filter(({ status }) => !status)];
+    const empty = { ...backlog, count: 0, times: [], end: 0, isSteady: false, hasMessages: false };
+    const now = { flows: new Map([[keyOf(backlog), empty]]), until: 200_000, stepMs: 2000, connections: new Set([]) };
+    expect(judgeFlows(watched, now, { since: 110_000, lagMs: 10_000, ended }).get(other)).toBe('silent');
+  },
+);
