@@ -78,7 +78,7 @@ export default defineConfig({
         test: {
           name: 'hosts',
           include: withHosts.filter(isSelected),
-          globalSetup: ['test/lab/shared-labs.ts'],
+          globalSetup: ['test/ssh/sshd-installed.ts', 'test/lab/shared-labs.ts'],
           testTimeout: 1_200_000,
           hookTimeout: 1_800_000,
         },
@@ -88,7 +88,7 @@ export default defineConfig({
         test: {
           name: 'upgrade',
           include: upgrades.filter(isSelected),
-          globalSetup: ['test/lab/shared-labs.ts'],
+          globalSetup: ['test/ssh/sshd-installed.ts', 'test/lab/shared-labs.ts'],
           testTimeout: 1_200_000,
           hookTimeout: 1_800_000,
         },
