@@ -25,6 +25,8 @@ export interface QueueReport {
 
 /** A publisher with confirms and a consumer for each queue. Both keep running through broker failures. */
 export interface Traffic {
+  /** Resolves once every queue has had another message confirmed and consumed. Throws after a minute. */
+  flowing(): Promise<unknown>;
   /** Stops publishing, consumes the remaining messages and returns a report for each queue. */
   stop(): Promise<readonly QueueReport[]>;
 }
@@ -32,13 +34,14 @@ export interface Traffic {
 /** Resolves once every queue has had a message confirmed and consumed. Each queue gets about 20 messages a second. */
 export async function startTraffic(options: TrafficOptions): Promise<Traffic> {
   const lanes = options.queues.map((queue) => new Lane(options, queue));
+  const flowing = () => Promise.all(lanes.map((lane) => lane.flowing()));
   try {
-    await Promise.all(lanes.map((lane) => lane.flowing()));
+    await flowing();
   } catch (error) {
     await Promise.all(lanes.map((lane) => lane.stop()));
     throw error;
   }
-  return { stop: () => Promise.all(lanes.map((lane) => lane.stop())) };
+  return { flowing, stop: () => Promise.all(lanes.map((lane) => lane.stop())) };
 }
 
 class Lane {
@@ -54,7 +57,8 @@ class Lane {
   }
 
   async flowing(): Promise<void> {
-    const flows = () => this.#publisher.confirmed.size > 0 && this.#consumer.consumed.size > 0;
+    const [confirmed, consumed] = [this.#publisher.confirmed.size, this.#consumer.consumed.size];
+    const flows = () => this.#publisher.confirmed.size > confirmed && this.#consumer.consumed.size > consumed;
     try {
       await until(`messages to flow through ${this.#queue}`, flows, { seconds: 60, every: 20 });
     } catch (error) {

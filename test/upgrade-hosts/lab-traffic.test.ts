@@ -17,13 +17,13 @@ withLab('trixie', 'traffic', (lab) => {
     });
     for (const host of hosts) {
       await (host === hosts[0] ? host.killBroker() : host.stopBroker());
-      await wait(1000);
+      await traffic.flowing();
       await host.startBroker();
     }
+    await traffic.flowing();
     await rob(`amqp://${username}:${password}@${addresses[0]}`, 'robbed');
     const [kept, robbed] = await traffic.stop();
     expect(kept).toMatchObject({ queue: 'kept', missing: [], consumed: kept?.confirmed });
-    expect(kept?.confirmed).toBeGreaterThan(500);
     expect(kept?.reconnects).toBeGreaterThan(0);
     expect(robbed?.missing.length).toBeGreaterThan(0);
   });
