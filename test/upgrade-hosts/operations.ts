@@ -210,6 +210,9 @@ function operations(lab: () => Lab, release: string): void {
       expect((await host.run(['systemctl', 'is-active', 'rabbitmq-server'])).stdout.trim()).toBe('inactive');
     }
     await killedIn('start', 'start-cluster');
+    // A boot's first write outdates the stop's record, seconds before HTTP answers. Khepri has no other list of members.
+    const touch = 'find "/var/lib/rabbitmq/mnesia/$1" -type f -exec touch -c {} +';
+    for (const host of [one, two]) await host.run(['sh', '-c', touch, 'sh', host.node]);
     expectDone(await command('start-cluster', 'resume'));
     await expectMembers(one, two);
     const { username, password } = lab();

@@ -21,7 +21,7 @@ export const stopLock: LockKind = {
 async function isRecordGone(cluster: Cluster, { run, plan, events }: RecordedRun): Promise<boolean> {
   const hasWrittenRecord = events.some((event) => event.event === 'state-done' && event.state === 'remember');
   if (!hasWrittenRecord) return false;
-  const { members } = await openMachines(cluster, plan.options);
+  const { members } = await openMachines(cluster, plan.options, plan.members);
   try {
     const machines = await Promise.all(members.map(readStoppedMachine));
     return machines.every(({ record }) => record?.run !== run);

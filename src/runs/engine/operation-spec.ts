@@ -24,8 +24,8 @@ export interface OperationSpec<P extends Plan = Plan, Flags = never> extends Rec
   /** The blockers that an operator may override, each with the help text of its `--allow-…` option. */
   readonly overrides: DeclaredOverrides;
   readonly lock: LockKind;
-  /** Opens the nodes of a run. Only asks for the members, and throws if that fails. */
-  readonly nodes: (cluster: Cluster, options: RunOptions) => Promise<RunNodes>;
+  /** Opens the nodes of a run. Only asks for the members, and throws if that fails. A begun run gives its plan's members. */
+  readonly nodes: (cluster: Cluster, options: RunOptions, planned?: readonly string[]) => Promise<RunNodes>;
   readonly texts: RunTexts<P>;
   readonly procedure: Procedure<P> | ClusterProcedure<P>;
   /** Members are drained or stopped, so requests fail over even if the user has named a node. */

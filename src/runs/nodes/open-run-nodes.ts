@@ -15,8 +15,12 @@ export const openAllMembers = async (cluster: Cluster, options: RunOptions): Pro
 });
 
 /** Opens the members of a cluster that may be stopped. Each broker is probed on its machine. */
-export async function openMachines(cluster: Cluster, options: RunOptions): Promise<RunNodes> {
-  const { names, areKnown } = await discoverMembers(cluster);
+export async function openMachines(
+  cluster: Cluster,
+  options: RunOptions,
+  planned?: readonly string[],
+): Promise<RunNodes> {
+  const { names, areKnown } = await discoverMembers(cluster, planned);
   return { members: await openOutsiders(cluster, names, options), outsiders: [], membersUnknown: !areKnown };
 }
 
@@ -77,10 +81,11 @@ interface DiscoveredMembers {
 
 /**
  * Returns the members of a cluster that may be stopped. Sources, in order: the HTTP API; the data of the node that
- * stopped last, found over SSH starting from the configured nodes; the configured nodes. Throws NotPermitted if a node
- * refuses the login.
+ * stopped last, found over SSH starting from the configured nodes; the configured nodes. With Khepri, a node that has
+ * begun to boot names no members, so those that a run has `planned` for stand in. Throws NotPermitted if a node refuses
+ * the login.
  */
-export async function discoverMembers(cluster: Cluster): Promise<DiscoveredMembers> {
+export async function discoverMembers(cluster: Cluster, planned: readonly string[] = []): Promise<DiscoveredMembers> {
   try {
     return { names: await memberNames(cluster.api), areKnown: true };
   } catch (error) {
@@ -93,7 +98,8 @@ export async function discoverMembers(cluster: Cluster): Promise<DiscoveredMembe
   const names = known.map(({ name }) => name);
   const discovered = [...new Set(first.flatMap(namesOf))].filter((name) => !names.includes(name));
   const others = await Promise.all((await cluster.named(discovered)).map(tryReadMachine));
-  return { names: membersOf([...first, ...others], names), areKnown: first.flatMap(namesOf).length > 0 };
+  const machines = [...first, ...others].filter((machine) => planned.length === 0 || machine?.khepri !== true);
+  return { names: membersOf(machines, [...names, ...planned]), areKnown: first.flatMap(namesOf).length > 0 };
 }
 
 /** Prefers the list of the node that stopped last: a node still lists members that were removed while it was down. */

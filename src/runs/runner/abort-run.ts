@@ -33,7 +33,7 @@ export async function abortRun(
     const found = await findResumableRun(console, spec, takeOver, changed, adopted);
     if (!(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
     const { run, plan } = found;
-    const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
+    const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options, plan.members));
     try {
       await engine.memberWatch.look();
       const abort = await planAbort(engine, takeOver);

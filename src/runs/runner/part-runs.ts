@@ -135,7 +135,7 @@ async function findPart({ plan, spec }: Engine, console: RunConsole, held: LockR
 
 async function abortOf(console: RunConsole, found: ResumableRun): Promise<Abort> {
   const { spec, run, plan } = found;
-  const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
+  const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options, plan.members));
   const abort = await planAbort(engine, false);
   const go = async () => {
     try {

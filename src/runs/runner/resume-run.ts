@@ -61,7 +61,7 @@ export async function continueRun(
   if (console.person && !(await confirmPrograms(console, found)))
     return { outcome: 'paused', message: 'the programs of the stored plan were not allowed' };
   const { spec, run, plan } = found;
-  const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options));
+  const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options, plan.members));
   try {
     await engine.memberWatch.look();
     await engine.lock.take(plan);

@@ -76,7 +76,7 @@ async function buildStatus(
       ...(part !== undefined && { part }),
     };
   }
-  const runNodes = await spec.nodes(cluster, plan.options);
+  const runNodes = await spec.nodes(cluster, plan.options, plan.members);
   const { drained, seenBy } = await firstAnswer(runNodes.members, async (member) => {
     const views = await viewFrom(member);
     return { drained: await drainedNodes(member, views), seenBy: views };
