@@ -120,3 +120,45 @@ it.each([
   expect(endedOf(scene)).toContain(message);
   expect(scene.events.some((event) => event.event === 'verdict' && event.check === 'members')).toBe(khepri);
 });
+
+describe('with Khepri and a member that the config file does not list', () => {
+  const third = 'rabbit@mq3';
+  const stopped = async () => {
+    const scene = open('stop-cluster', { shape: { old: '4.2.3-1', new: '4.2.3-1', khepri: true } });
+    scene.world.unlisted.add(third);
+    await scene.use('run');
+    return scene;
+  };
+
+  it('a resume starts that member, although a boot has outdated the stop record', async () => {
+    const scene = await stopped();
+    await scene.useWith('run', start, { killedIn: 'start-all' });
+    for (const node of scene.world.nodes) node.startedSince = true;
+    expect(await scene.useWith('resume', start)).toMatchObject({ code: 0 });
+    expectStarted(scene);
+  });
+
+  it('a resume pauses if a later stop record no longer lists that member', async () => {
+    const scene = await stopped();
+    await scene.useWith('run', start, { killedIn: 'start-all' });
+    for (const node of scene.world.nodes) {
+      const record = JSON.parse(node.stopRecord ?? '');
+      node.stopRecord = JSON.stringify({ ...record, order: record.order.filter((name: string) => name !== third) });
+    }
+    expect(await scene.useWith('resume', start)).toMatchObject({ code: 75 });
+    expect(endedOf(scene)).toContain(`${third} is no longer a member`);
+    expect(scene.world.node(third).service).toBe('inactive');
+  });
+
+  it('a start that did not know that member says so, and the next one starts it', async () => {
+    const scene = await stopped();
+    for (const node of scene.world.nodes) node.stopRecord = undefined;
+    expect(await scene.useWith('run', start)).toMatchObject({ code: 75 });
+    expect(await scene.useWith('resume', start)).toMatchObject({ code: 0 });
+    expect(moments(scene, /"warning".*"message":"([^"]+)"/)).toEqual([
+      `the plan did not know ${third}, so this run did not start it. Start the other members: rabbitctl start-cluster`,
+    ]);
+    expect(await scene.useWith('run', start)).toMatchObject({ code: 0 });
+    expectStarted(scene);
+  });
+});

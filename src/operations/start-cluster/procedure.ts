@@ -129,21 +129,21 @@ async function verifyAll(engine: Engine, timeout: number): Promise<void> {
     waitUntil(() => checkViewsAgree(members, started), { clock, signal, timeout, report, every: 1000 }),
   );
   const notStarted = members.map(({ name }) => name).filter((name) => !started.includes(name));
-  if (notStarted.length > 0) {
-    engine.emit({
-      event: 'warning',
-      message: `${notStarted.join(', ')} ${notStarted.length === 1 ? 'was' : 'were'} unreachable and not started`,
-    });
-    return;
-  }
+  const unreached = notStarted.filter((name) => plan.members.includes(name));
+  const unknown = notStarted.filter((name) => !plan.members.includes(name));
+  const warn = (message: string) => engine.emit({ event: 'warning', message });
+  if (unreached.length > 0)
+    warn(`${unreached.join(', ')} ${unreached.length === 1 ? 'was' : 'were'} unreachable and not started`);
+  if (unknown.length > 0)
+    warn(
+      `the plan did not know ${unknown.join(', ')}, so this run did not start ${unknown.length === 1 ? 'it' : 'them'}. Start the other members: ${commandToType('start-cluster')}`,
+    );
+  if (notStarted.length > 0) return;
   try {
     await verify(engine, timeout);
   } catch (error) {
     if (error instanceof Paused || error instanceof Interrupted || !(error instanceof CliError)) throw error;
-    engine.emit({
-      event: 'warning',
-      message: `the cluster could not be compared with its state before the stop: ${error.message}`,
-    });
+    warn(`the cluster could not be compared with its state before the stop: ${error.message}`);
   }
 }
 

@@ -82,8 +82,8 @@ interface DiscoveredMembers {
 /**
  * Returns the members of a cluster that may be stopped. Sources, in order: the HTTP API; the data of the node that
  * stopped last, found over SSH starting from the configured nodes; the configured nodes. With Khepri, a node that has
- * begun to boot names no members, so those that a run has `planned` for stand in. Throws NotPermitted if a node refuses
- * the login.
+ * begun to boot names no members, so those that a run has `planned` for stand in if no stop record is left. Throws
+ * NotPermitted if a node refuses the login.
  */
 export async function discoverMembers(cluster: Cluster, planned: readonly string[] = []): Promise<DiscoveredMembers> {
   try {
@@ -99,7 +99,9 @@ export async function discoverMembers(cluster: Cluster, planned: readonly string
   const discovered = [...new Set(first.flatMap(namesOf))].filter((name) => !names.includes(name));
   const others = await Promise.all((await cluster.named(discovered)).map(tryReadMachine));
   const machines = [...first, ...others].filter((machine) => planned.length === 0 || machine?.khepri !== true);
-  return { names: membersOf(machines, [...names, ...planned]), areKnown: first.flatMap(namesOf).length > 0 };
+  const recorded = [...first, ...others].flatMap((machine) => machine?.record?.order ?? []);
+  const standIns = recorded.length > 0 ? recorded : planned;
+  return { names: membersOf(machines, [...names, ...standIns]), areKnown: first.flatMap(namesOf).length > 0 };
 }
 
 /** Prefers the list of the node that stopped last: a node still lists members that were removed while it was down. */

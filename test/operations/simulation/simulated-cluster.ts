@@ -14,7 +14,7 @@ import type { SimulatedNode, World, WorldShape } from './world.js';
 /** The cluster as one rabbitctl process sees it. */
 export function simulatedCluster(world: World, life: Life): Cluster {
   const nodes = new Map(world.nodes.map((node) => [node.name, nodeOf(world, node, life)]));
-  const all = [...nodes.values()];
+  const all = [...nodes.values()].filter(({ name }) => !world.unlisted.has(name));
   const [first] = all;
   if (first === undefined) throw new Error('a cluster has nodes');
   const api = new FailoverApi({

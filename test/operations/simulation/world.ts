@@ -189,6 +189,8 @@ export class World {
   readonly vhosts = new Set<string>();
   /** Nodes outside the cluster. */
   readonly nonMembers = new Set<string>();
+  /** The nodes that the config file does not list. */
+  readonly unlisted = new Set<string>();
   /** As in 3.10.8, a stream keeps listing a removed node among its replicas. */
   streamsKeepRemovedNodes = false;
   /** Nodes that may be removed. */
