@@ -162,3 +162,15 @@ describe('with Khepri and a member that the config file does not list', () => {
     expectStarted(scene);
   });
 });
+
+it('does not call a node untouched that it has started in parallel with one that fails', async () => {
+  const scene = open('stop-cluster', { shape: { old: '4.2.3-1', new: '4.2.3-1', khepri: true } });
+  await scene.use('run');
+  const last = moments(scene, /(\S+) is stopped$/).at(-1) ?? '';
+  scene.world.node(last).mishaps.add('boot-fails');
+  expect(await scene.useWith('run', start)).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain(`the broker of ${last} failed to start`);
+  expect(scene.events.findLast(({ event }) => event === 'ended')).toMatchObject({
+    nodes: { 'rabbit@mq1': 'half-way', 'rabbit@mq2': 'half-way', 'rabbit@mq3': 'half-way' },
+  });
+});

@@ -94,9 +94,11 @@ export const startCluster: Procedure<StartPlan> = {
     };
     return { plan, verdicts };
   },
-  before: async (engine) => {
+  before: async () => {},
+  allNodes: async (engine, progress) => {
     const { together, restored, nodes } = engine.plan;
     const parallel = together ? nodes : nodes.filter(({ name }) => restored?.majority.includes(name));
+    for (const { name } of parallel) if (progress.get(name) === 'to-do') progress.set(name, 'half-way');
     if (parallel.length > 0) await runClusterState(engine, 'start-all', () => launchStartJobs(engine, parallel));
   },
   takeTurn: turnRunner(startTurn),
