@@ -1,5 +1,5 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies, type Policy } from '../api/policies.js';
+import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { listQueues } from '../api/queues.js';
 import { exchangeItems } from '../api/topology.js';
 import { collectItems } from '../async/items.js';
@@ -7,7 +7,14 @@ import { counted } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
 import { joinFirst } from '../text/first-few.js';
-import type { PolicyChange } from './policy-losses.js';
+
+/** All policies of one kind in a virtual host. */
+export interface PolicyChange {
+  readonly vhost: string;
+  readonly kind: PolicyKind;
+  readonly before: readonly Policy[];
+  readonly after: readonly Policy[];
+}
 
 /** What a change of policies does to some queues or exchanges. */
 export interface Effect {

@@ -13,7 +13,7 @@ import { findRefusals } from '../versions/refusals/refusals.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';
 import { type Effect, findEffects, subjectOf } from './policy-effects.js';
-import { findLosses, type Loss } from './policy-losses.js';
+import { judgePolicyWrites, type Loss } from './policy-losses.js';
 
 export interface PolicyEdit {
   readonly kind: PolicyKind;
@@ -76,7 +76,6 @@ export async function planPolicyUpdates(
   const { rabbitmq } = await cluster.version();
   await requireAccepted(api, [...changed.values()], edit, rabbitmq, note);
   const effects: Effect[] = [];
-  const losses: Loss[][] = [];
   for (const vhost of new Set([...changed.keys()].map((policy) => policy.vhost))) {
     const before = all.filter((policy) => policy.vhost === vhost);
     const after = before.map((policy) => changed.get(policy) ?? policy);
@@ -88,15 +87,21 @@ export async function planPolicyUpdates(
       effects.push(effect);
       note(visible(`Warning: ${subjectOf(effect, vhost)} ${effect.text}.`));
     }
-    losses.push(await findLosses(api, change, rabbitmq));
   }
+  const writes = [...changed.values()].map((policy) => ({
+    kind: edit.kind,
+    vhost: policy.vhost,
+    name: policy.name,
+    policy,
+  }));
+  const { losses } = await judgePolicyWrites(api, writes, rabbitmq);
   return {
     updates: [...changed].map(([old, next]) => updateOf(api, edit.kind, old, next)),
     changesReach: effects.some(({ displaces }) => displaces),
     isDoubtful: effects.some(
       ({ switches, lost }) => switches === undefined || (switches && 'dead-letter-exchange' in lost),
     ),
-    losses: losses.flat(),
+    losses: losses.filter(({ isByLimit }) => isByLimit),
   };
 }
 

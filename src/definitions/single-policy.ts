@@ -7,8 +7,8 @@ import { asUnknown } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
-import { type Effect, findEffects, losesKeys, subjectOf } from './policy-effects.js';
-import { describeLosses, findLosses, type PolicyChange } from './policy-losses.js';
+import { type Effect, findEffects, losesKeys, type PolicyChange, subjectOf } from './policy-effects.js';
+import { describeLosses, judgePolicyWrites } from './policy-losses.js';
 
 export interface PolicyContext {
   readonly cluster: Pick<Cluster, 'api' | 'version'>;
@@ -36,10 +36,11 @@ async function previewLines(context: PolicyContext, kind: PolicyKind, policy?: P
   const subject = `${kind === 'policies' ? 'policy' : 'operator policy'} ${JSON.stringify(args.name)}`;
   if (policy === undefined && change.before.length === change.after.length)
     return [`Warning: there is no ${subject} in ${flags.vhost}.`];
-  const [effects, losses] = await Promise.all([
+  const [effects, judged] = await Promise.all([
     findEffects(cluster.api, change, rabbitmq),
-    findLosses(cluster.api, change, rabbitmq),
+    judgePolicyWrites(cluster.api, [{ kind, vhost: flags.vhost, name: args.name, policy }], rabbitmq),
   ]);
+  const losses = judged.losses.filter(({ isByLimit }) => isByLimit);
   const isIdle = policy !== undefined && !effects.some(({ isReached }) => isReached);
   return [
     ...effects.map((one) => `${losesKeys(one) ? 'Warning: ' : ''}${subjectOf(one, flags.vhost, 20)} ${one.text}.`),
