@@ -75,7 +75,7 @@ export function listQueueRecords(
  * leader's entry can hide the current one for minutes (rabbit_mgmt_db:merge_data/3). Current statistics are better than
  * the record: their `online` lists running replicas, not running nodes.
  */
-function withCurrentPlacement(queue: Queue, stored: Queue | undefined): Queue {
+export function withCurrentPlacement(queue: Queue, stored: Queue | undefined): Queue {
   // A classic queue emits statistics only every collect_statistics_interval.
   if (stored !== undefined && mirrorColumns.some((column) => Array.isArray(queue[column])))
     return { ...queue, slave_nodes: undefined, synchronised_slave_nodes: undefined, ...stored };

@@ -1,18 +1,12 @@
 import { Defect, UsageError } from '../errors.js';
 import { nearest } from '../text/nearest.js';
-import type { Paint } from './colours.js';
 import type { Term } from './erlang/term.js';
-import type { Row, Rows } from './result.js';
+import type { Layout, Row, Rows } from './result.js';
 
-export interface FormatOptions {
-  readonly silent: boolean;
-  readonly tableHeaders: boolean;
+export interface FormatOptions extends Layout {
   readonly padToHeader: boolean;
   /** The node's OTP release; term printing differs between releases. */
   readonly otp: number;
-  /** Terminal width in columns, used only by human-readable layouts. */
-  readonly width: number;
-  readonly paint: Paint;
 }
 
 /** Turns a Result into text and does no I/O. */
@@ -22,7 +16,7 @@ export interface Formatter {
   formatRows(rows: Heading, options: FormatOptions): RowFormatter;
 }
 
-export type Heading = Pick<Rows, 'columns' | 'streamed'>;
+export type Heading = Pick<Rows, 'columns' | 'streamed' | 'view'>;
 
 export interface RowFormatter {
   /** Formats the next row with any text that precedes it. Returns '' if the format prints everything at the end. */

@@ -1,4 +1,5 @@
-import type { Term } from './erlang/term.js';
+import type { Paint } from './colours.js';
+import { Atom, type Term } from './erlang/term.js';
 
 export type Row = readonly Term[];
 export type Sink = (stream: 'stdout' | 'stderr', chunk: Uint8Array) => void | Promise<void>;
@@ -62,7 +63,21 @@ export interface Rows {
   readonly defaultFormatter?: 'pretty_table';
   /** For rows that cannot be fetched again: says what is lost if the output fails or its reader closes it. */
   readonly describeLoss?: () => string;
+  /** Replaces the table on a terminal. It gets at least one row, and its result may be read more than once. */
+  readonly view?: (rows: readonly Row[], layout: Layout) => Iterable<string>;
 }
+
+/** What text for people needs to know about the terminal and the options. */
+export interface Layout {
+  readonly silent: boolean;
+  readonly tableHeaders: boolean;
+  /** In columns. */
+  readonly width: number;
+  readonly paint: Paint;
+}
+
+/** A value that is missing or forbidden. Text shows the word, --output has null, and it sorts like an empty cell. */
+export const unknownCell = new Atom('unknown');
 
 /** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */
 export const noOutput: Result = { kind: 'bytes', chunks: (async function* () {})() };

@@ -2,7 +2,7 @@ import Table from 'cli-table3';
 import { Float, type Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
 import { displayWidth, shorten } from './prose.js';
-import type { Row } from './result.js';
+import { type Layout, type Row, unknownCell } from './result.js';
 import { widthApart } from './shorten-apart.js';
 import * as table from './table.js';
 import { isNumber, keysAndValues, tableCell } from './table-cell.js';
@@ -33,7 +33,7 @@ function formatValue(value: Term, options: FormatOptions): string {
   return [...drawTable(pairs.columns, [pairs.row], options)].join('');
 }
 
-function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter {
+function formatRows({ columns, view }: Heading, options: FormatOptions): RowFormatter {
   const rows: Row[] = [];
   return {
     row(row) {
@@ -41,7 +41,7 @@ function formatRows({ columns }: Heading, options: FormatOptions): RowFormatter 
       return '';
     },
     end: () => (rows.length > 0 || options.silent ? '' : `${options.paint('(none)', 'faint')}\n`),
-    rest: () => (rows.length > 0 ? drawTable(columns, rows, options) : []),
+    rest: () => (rows.length === 0 ? [] : (view?.(rows, options) ?? drawTable(columns, rows, options))),
   };
 }
 
@@ -62,7 +62,7 @@ const gap = '  ';
 const rowsPerPart = 500;
 
 /** Measures all rows at once, and draws each part only when it is read. The result can be read more than once. */
-function drawTable(names: readonly string[], rows: readonly Row[], options: FormatOptions): Iterable<string> {
+export function drawTable(names: readonly string[], rows: readonly Row[], options: Layout): Iterable<string> {
   const hasHeader = options.tableHeaders && !options.silent;
   const columns = names.map((name, index) => column(name, index, rows, hasHeader));
   shrinkToFit(columns, options.width, hasHeader);
@@ -83,7 +83,9 @@ function drawTable(names: readonly string[], rows: readonly Row[], options: Form
 
 function column(name: string, index: number, rows: readonly Row[], hasHeader: boolean): TerminalColumn {
   const values = rows.map((row) => row[index] ?? '');
-  const numeric = values.some(isNumber) && values.every((value) => isNumber(value) || tableCell(value) === '');
+  const numeric =
+    values.some(isNumber) &&
+    values.every((value) => isNumber(value) || value === unknownCell || tableCell(value) === '');
   const show = numeric ? numberStyle(name) : tableCell;
   const cells = values.map((value) => visible(show(value)));
   const title = visible(name);

@@ -217,6 +217,8 @@ export const features = {
   // A declaration without a type means `classic` if the virtual host has no default.
   implicit_classic_type: { since: '4.0.0' },
   quorum_queue_ttl: { since: '3.8.10' },
+  // Later, the lower of argument and policy applies.
+  quorum_expires_of_policy_wins: { until: '4.0.0' },
   quorum_overflow: { since: '3.8.10' },
   quorum_message_ttl: { since: '3.10.0' },
   quorum_leader_locator: { since: '3.10.0' },

@@ -59,6 +59,7 @@ export const reads: Lines = {
     check_if_any_deprecated_features_are_used; check_if_metadata_store_is_initialized;
     check_if_metadata_store_is_initialized_with_data; check_virtual_hosts; erlang_version;
     export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size;
+    describe-queue tagged; list_nodes;
     list_bindings; list_channels name user; list_connections; list_consumers queue_name consumer_tag;
     list_deprecated_features; list_exchanges; list_global_parameters; list_node_auth_attempt_stats;
     list_operator_policies; list_parameters; list_permissions; list_policies; list_policies_that_match tagged;

@@ -56,17 +56,19 @@ export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
   return mergeLeaderless(mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected])));
 }
 
-async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
+/** Runs the checks of `checkQueues` for one queue that the caller has read, and lists no others. */
+export const checkQueue = (member: AnsweringNode, snapshot: Snapshot, queue: ScannedQueue): Promise<Outcome> =>
+  judgeQueues(member, listChecks(snapshot), snapshot, async (_member, _apiOnly, visit) => visit(queue));
+
+function listChecks(snapshot: Snapshot): readonly QueueCheck[] {
   const mayHaveMirrors = answering(snapshot.nodes).some(({ overview }) =>
     hasFeature(overview.rabbitmq_version ?? '', 'mirrored_queues'),
   );
-  const checks: readonly QueueCheck[] = [
-    'leaders',
-    ...(mayHaveMirrors ? ['mirrors' as const] : []),
-    'leases',
-    'queue-length',
-    'unacknowledged',
-  ];
+  return ['leaders', ...(mayHaveMirrors ? ['mirrors' as const] : []), 'leases', 'queue-length', 'unacknowledged'];
+}
+
+async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
+  const checks = listChecks(snapshot);
   const all = [...checks, ...flowChecks];
   const parts: Outcome[] = [];
   const failure = await firstNode(snapshot, 'leaders', async (member) => {
@@ -91,7 +93,12 @@ interface Amount {
   readonly isStream: boolean;
 }
 
-async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[], snapshot: Snapshot): Promise<Outcome> {
+async function judgeQueues(
+  member: AnsweringNode,
+  checks: readonly QueueCheck[],
+  snapshot: Snapshot,
+  scan = scanQueues,
+): Promise<Outcome> {
   const { limits, apiOnly, onQueue } = snapshot;
   const flow = flowWatcher(member, snapshot);
   const work = stuckWatcher(member, snapshot);
@@ -131,7 +138,7 @@ async function judgeQueues(member: AnsweringNode, checks: readonly QueueCheck[],
     measure('queue-length', queue.messages);
     if (!isStream) measure('unacknowledged', queue.messages_unacknowledged);
   };
-  await scanQueues(member, apiOnly, visit, [...new Set([...flow.columns, ...work.columns, ...leaseColumns])]);
+  await scan(member, apiOnly, visit, [...new Set([...flow.columns, ...work.columns, ...leaseColumns])]);
   const [flows, { outcome: stuck, doubts }] = await Promise.all([flow.judge(), work.judge()]);
   const cause = member.overview.disable_stats === true ? statisticsOff : queueWithoutStatistics;
   const judged = outcome(

@@ -1,7 +1,7 @@
 import { collectItems } from '../../async/items.js';
 import { UsageError } from '../../errors.js';
 import { Float, type Term } from '../../format/erlang/term.js';
-import type { Result, Row, Rows } from '../../format/result.js';
+import { type Result, type Row, type Rows, unknownCell } from '../../format/result.js';
 import { isNumber, tableCell } from '../../format/table-cell.js';
 import { nearest } from '../../text/nearest.js';
 import { parseSize } from '../../text/quantities.js';
@@ -88,12 +88,14 @@ function columnIndex(column: string, columns: readonly string[], option: string)
 
 /** Orders numbers before text. Empty cells come last in either direction. */
 function compare(one: Term, other: Term, direction: 1 | -1): number {
-  const [left, right] = [tableCell(one), tableCell(other)];
+  const [left, right] = [cellText(one), cellText(other)];
   if (left === '' || right === '') return Number(left === '') - Number(right === '');
   if (isNumber(one) && isNumber(other)) return direction * (numberOf(one) - numberOf(other));
   if (isNumber(one) !== isNumber(other)) return direction * (isNumber(one) ? -1 : 1);
   return direction * order(left, right);
 }
+
+const cellText = (cell: Term): string => (cell === unknownCell ? '' : tableCell(cell));
 
 const order = (left: string, right: string): number => Number(left > right) - Number(left < right);
 
@@ -136,7 +138,7 @@ function difference(cell: Term, operand: string, column: string, operator: strin
       });
     return numberOf(cell) - wanted;
   }
-  const text = tableCell(cell);
+  const text = /^[!=]/.test(operator) ? tableCell(cell) : cellText(cell);
   return text === '' && !/^[!=]/.test(operator) ? Number.NaN : order(text, operand);
 }
 

@@ -2,6 +2,7 @@ import { type Term, Tuple } from '../../format/erlang/term.js';
 import {
   type Answer,
   type Answers,
+  anyValue,
   boolean,
   done,
   doneFields,
@@ -61,6 +62,30 @@ const queueResult = {
 const resized = rows('erlang', { ...queueResult, size: integer });
 const matchingQueues = withMatches({ ...each(text, 'name type'), messages: integer });
 
+const source = { value: anyValue, ...each(text, 'origin policy') };
+const description = single('json', {
+  ...each(text, 'vhost name type state'),
+  ...each(boolean, 'durable auto_delete exclusive'),
+  leader: text,
+  replicas: objects(each(text, 'node state')),
+  ...each(integer, 'messages messages_ready messages_unacknowledged message_bytes'),
+  ...each(number, 'publish_rate deliver_rate ack_rate redeliver_rate'),
+  settings: objects({ key: text, ...source, overrides: objects(source) }),
+  policies: objects({ ...each(text, 'name kind'), priority: number, applies: boolean, reason: text }),
+  bindings: objects({ ...each(text, 'source routing_key'), arguments: table }),
+  dead_letters: object({ ...each(text, 'exchange routing_key outcome'), queues: texts }),
+  consumers: objects({
+    ...each(text, 'tag connection_name user peer_host channel'),
+    ...each(boolean, 'active ack_required shares_channel'),
+    ...each(integer, 'prefetch_count unacknowledged'),
+  }),
+  health: object({
+    findings: objects(each(text, 'check level message advice')),
+    not_checked: objects(each(text, 'check reason')),
+  }),
+  unknown: objects(each(text, 'subject reason')),
+});
+
 /** The commands about queues, their replicas and their messages. */
 export const queueAnswers: Answers = {
   ...each(renaming('Log Index', 'last_log_index', raftMember), 'quorum_status coordinator_status'),
@@ -76,6 +101,7 @@ export const queueAnswers: Answers = {
       ...each(integer, 'epoch offset committed_offset committed_chunk_id first_offset readers segments'),
     }),
   ),
+  'describe-queue': description,
   get_messages: rows('json', {
     ...each(text, 'routing_key exchange payload payload_encoding'),
     ...each(integer, 'message_count payload_bytes'),

@@ -1,5 +1,6 @@
 import { parseJson } from '../../api/json.js';
 import { Atom, isProperties, type Term, Tuple } from '../../format/erlang/term.js';
+import { unknownCell } from '../../format/result.js';
 import { tableCell } from '../../format/table-cell.js';
 import { type Data, type DataObject, entriesOf, fieldsOf, isList, snakeCase, textOf, toData } from './terms.js';
 
@@ -34,7 +35,7 @@ export function convert(shape: Shape, term: Term | undefined, reading: Reading, 
 const noValue = ['', 'undefined', 'unknown', 'unlimited', 'infinity', 'none', 'NaN'];
 
 const isUnknown = (term: Term): boolean =>
-  term === null || (term instanceof Atom && ['', 'undefined', 'nil'].includes(term.name));
+  term === null || term === unknownCell || (term instanceof Atom && ['', 'undefined', 'nil'].includes(term.name));
 
 const typed = (type: string, read: Shape['read'], more: DataObject = {}): Shape => ({
   schema: { type, ...more },

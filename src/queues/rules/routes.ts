@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies } from '../../api/policies.js';
-import { type Binding, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
+import { listPolicies, type Policy } from '../../api/policies.js';
+import { type Binding, type Exchange, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
 import { collectItems } from '../../async/items.js';
 import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
 import type { deadLetterRoute } from './policy.js';
@@ -26,12 +26,20 @@ export async function readRoutes(api: ManagementApi, vhost: string): Promise<Rou
   for (const { name = '', type = '', arguments: args, policy } of exchanges) {
     if (name === '' || name.startsWith(temporaryPrefix)) continue;
     const keys = policies.find((one) => one.name === policy)?.definition ?? {};
-    const alternate = (args?.['alternate-exchange'] ?? keys['alternate-exchange']) as string | undefined;
+    const alternate = alternateOf({ arguments: args, policy }, policies);
     routes.set(name, { type, alternate, isFederated: hasFederationKey(keys), bindings: [] });
   }
   for (const binding of bindings) routes.get(binding.source ?? '')?.bindings.push(binding);
   return routes;
 }
+
+/** An argument overrides the policy. */
+export const alternateOf = (
+  exchange: { arguments?: Exchange['arguments']; policy?: Exchange['policy'] },
+  policies: readonly Policy[],
+) =>
+  (exchange.arguments?.['alternate-exchange'] ??
+    policies.find(({ name }) => name === exchange.policy)?.definition?.['alternate-exchange']) as string | undefined;
 
 export const federatedExchanges = (routes: Routes): readonly string[] =>
   [...routes].filter(([, { isFederated }]) => isFederated).map(([name]) => name);

@@ -1,0 +1,48 @@
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
+import { columnsOf } from '../cli/flags/input.js';
+import { pickColumns } from '../cli/support/rows-over-http.js';
+import type { NodeRow } from '../describe/node-list.js';
+import { type Result, unknownCell } from '../format/result.js';
+import { visible } from '../format/visible.js';
+
+const all: readonly (keyof NodeRow)[] = [
+  ...(['name', 'state', 'version', 'uptime', 'memory_used', 'memory_limit', 'memory_percent'] as const),
+  ...(['disk_free', 'disk_free_limit', 'connections', 'leaders', 'alarms', 'maintenance'] as const),
+];
+const columns = Object.fromEntries(all.map((name) => [name, name]));
+const defaults = all.filter((name) => name !== 'memory_percent');
+
+export default class ListNodes extends ListCommand<typeof ListNodes> {
+  static override readonly section = 'cluster_management';
+  static override summary = 'Lists the nodes with their state, version, memory, disk, connections, leaders and alarms';
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
+  static override guide = 'docs/health.md';
+  static override wideColumns = all.join(' ');
+  static override readonly formatter = 'table';
+  static override args = { columns: columnsOf(all, defaults) };
+  static override examples = [
+    'rabbitctl list_nodes',
+    'rabbitctl list_nodes name memory_percent connections --sort -connections',
+  ];
+
+  override validate(): void {
+    pickColumns(columns, this.args.columns);
+  }
+
+  override banner(): Banner {
+    return 'Listing nodes ...';
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, args, note } = this.context;
+    const names = pickColumns(columns, [...new Set(args.columns)]);
+    const [{ listNodeRows }, { nodeTable }] = await Promise.all([
+      import('../describe/node-list.js'),
+      import('../describe/node-table.js'),
+    ]);
+    const { nodes, unknown } = await listNodeRows(cluster, names);
+    for (const { subject, reason } of unknown) note(visible(`Warning: cannot show ${subject}: ${reason}`));
+    const rows = nodes.map((node) => names.map((name) => node[name] ?? unknownCell));
+    return { kind: 'rows', columns: names, rows, streamed: false, view: nodeTable(names) };
+  }
+}

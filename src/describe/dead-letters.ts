@@ -1,0 +1,68 @@
+import { type ManagementApi, path } from '../api/management-api.js';
+import type { Policy } from '../api/policies.js';
+import type { Queue } from '../api/queues.js';
+import { isFound } from '../api/refusals.js';
+import { expectList, expectObject } from '../api/shapes.js';
+import type { Binding, Exchange } from '../api/topology.js';
+import { NotFound } from '../errors.js';
+import { getDefinition } from '../queues/rules/delivery-limit.js';
+import { alternateOf, mustMatch, type RoutingExchange, reachedQueues } from '../queues/rules/routes.js';
+import type { Setting } from './queue-settings.js';
+
+export interface DeadLetters {
+  readonly exchange: string | null;
+  /** Null if each message keeps its own key. */
+  readonly routing_key: string | null;
+  /** `depends`: the key or the headers of a message decide whether it reaches a queue. */
+  readonly outcome: 'not-configured' | 'missing-exchange' | 'no-queue' | 'depends' | 'queue';
+  readonly queues: readonly string[];
+}
+
+/** Finds out whether the dead letters of a queue end in a queue. Throws API errors. */
+export async function followDeadLetters(
+  api: ManagementApi,
+  { vhost = '' }: Queue,
+  settings: readonly Setting[],
+  policies: readonly Policy[],
+): Promise<DeadLetters> {
+  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map(
+    (key) => settings.find((one) => one.key === key)?.value as string | undefined,
+  );
+  const ending = (outcome: DeadLetters['outcome'], queues: readonly string[] = []) => ({
+    exchange: exchange ?? null,
+    routing_key: routingKey ?? null,
+    outcome,
+    queues,
+  });
+  if (exchange === undefined) return ending('not-configured');
+  if (exchange === '') {
+    if (routingKey === undefined) return ending('depends');
+    const exists = routingKey !== '' && (await isFound(getDefinition(api, vhost, routingKey)));
+    return exists ? ending('queue', [routingKey]) : ending('no-queue');
+  }
+  const routes = await readRoutesFrom(api, vhost, exchange, policies);
+  if (!routes.has(exchange)) return ending('missing-exchange');
+  const queues = reachedQueues(routes, { exchange, routingKey });
+  if (queues.length === 0) return ending('no-queue');
+  return ending(reachedQueues(routes, { exchange, routingKey }, mustMatch).length > 0 ? 'queue' : 'depends', queues);
+}
+
+/** Reads only the exchanges that follow `first`, because the list of all bindings has one for every queue. */
+async function readRoutesFrom(api: ManagementApi, vhost: string, first: string, policies: readonly Policy[]) {
+  const routes = new Map<string, RoutingExchange>();
+  const names = new Set([first]);
+  // The loop also visits the exchanges that it adds.
+  for (const name of names) {
+    const answers = await Promise.all([
+      api.request('GET', path`exchanges/${vhost}/${name}`, { query: { disable_stats: true } }),
+      api.request('GET', path`exchanges/${vhost}/${name}/bindings/source`),
+    ]).catch((error: unknown) => (error instanceof NotFound ? undefined : Promise.reject(error)));
+    if (answers === undefined) continue;
+    const [exchange, bindings] = [expectObject<Exchange>(api, answers[0]), expectList<Binding>(api, answers[1])];
+    const alternate = alternateOf(exchange, policies);
+    routes.set(name, { type: exchange.type ?? '', bindings, alternate });
+    const next = bindings.filter((one) => one.destination_type === 'exchange').map((one) => one.destination);
+    for (const other of [alternate, ...next]) if (other) names.add(other);
+  }
+  return routes;
+}

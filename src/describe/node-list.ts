@@ -1,0 +1,93 @@
+import { listClientConnections } from '../api/connections.js';
+import { type ClusterNode, listedVersion, listNodes } from '../api/nodes.js';
+import { getOverview, hasStatisticsDisabled } from '../api/overview.js';
+import { listQueueRecords } from '../api/queues.js';
+import { hiddenVhosts, hiddenVhostsReason, statisticsOff } from '../checks/facts/missing-data.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { asUnknown, CheckFailed } from '../errors.js';
+import { getAlarms } from '../status/node-check.js';
+import { hasFeature } from '../versions/capabilities.js';
+import { percentUsed } from '../watch/format-numbers.js';
+import { alarmsOf, fetchMembers } from '../watch/requests.js';
+import { Gaps, withDeadline } from './gaps.js';
+
+/** A row of `list_nodes`. An absent value is unknown. Sizes are in bytes, and the uptime is in seconds. */
+export interface NodeRow {
+  readonly name: string;
+  readonly state: 'running' | 'down';
+  readonly version?: string | undefined;
+  readonly uptime?: number | undefined;
+  readonly memory_used?: number | undefined;
+  readonly memory_limit?: number | undefined;
+  readonly memory_percent?: number | undefined;
+  readonly disk_free?: number | undefined;
+  readonly disk_free_limit?: number | undefined;
+  readonly connections?: number | undefined;
+  readonly leaders?: number | undefined;
+  readonly alarms?: readonly string[] | undefined;
+  readonly maintenance?: boolean | undefined;
+}
+
+/** Lists every member, and reads only what `columns` need. Throws the API errors of the list of members. */
+export async function listNodeRows(cluster: Cluster, columns: readonly string[]) {
+  const members = await fetchMembers(cluster.api, undefined);
+  const [api, gaps] = [withDeadline(cluster.api), new Gaps()];
+  const read = <T>(wanted: RegExp, subject: string, request: () => Promise<T>) =>
+    columns.some((column) => wanted.test(column)) ? gaps.read(subject, request) : undefined;
+  const areOff = await hasStatisticsDisabled(api).catch(asUnknown);
+  const statistics = read(/^(version|uptime|memory|disk|alarms)/, 'uptime, memory and disk', async () => {
+    if (areOff) throw new CheckFailed(statisticsOff);
+    return listNodes(api, statisticsColumns);
+  });
+  const [rows, alarms, connections, leaders] = await Promise.all([
+    statistics,
+    read(/^alarms/, 'alarms', async () => {
+      const all = await statistics;
+      return all?.every((row) => !row.running || row.mem_alarm !== undefined) ? alarmsOf(all) : getAlarms(api);
+    }),
+    read(/^connections/, 'connections', async () => {
+      if (areOff && !hasFeature((await cluster.version()).rabbitmq, 'connections_listed_at_once'))
+        throw new CheckFailed(statisticsOff);
+      return (await listClientConnections(api)).map(({ node }) => node);
+    }),
+    read(/^leaders/, 'leaders', async () => {
+      const list = listQueueRecords(api, undefined, ['type', 'leader', 'node']);
+      const [hidden, queues] = await Promise.all([hiddenVhosts(api), list]);
+      if (hidden.length > 0) throw new CheckFailed(hiddenVhostsReason(hidden));
+      const replicated = queues.filter(({ type }) => type === 'quorum' || type === 'stream');
+      return replicated.map(({ leader, node }) => leader ?? node);
+    }),
+  ]);
+  const ownVersion = async (name: string) => {
+    const [node] = await cluster.named([name]);
+    return node && (await getOverview(withDeadline(node.api, 3000), ['rabbitmq_version'])).rabbitmq_version;
+  };
+  const rowOf = async ({ name = '', running, being_drained: maintenance }: ClusterNode): Promise<NodeRow> => {
+    // The statistics keep the last figures of a node that is down.
+    if (!running) return { name, state: 'down', maintenance };
+    const row = rows?.find((one) => one.name === name) ?? {};
+    const percent = percentUsed({ used: row.mem_used ?? null, limit: row.mem_limit ?? null });
+    return {
+      name,
+      state: 'running',
+      version: listedVersion(row) ?? (await read(/^version/, `the version of ${name}`, () => ownVersion(name))),
+      uptime: row.uptime === undefined ? undefined : Math.floor(row.uptime / 1000),
+      memory_used: row.mem_used,
+      memory_limit: row.mem_limit,
+      memory_percent: percent === null ? undefined : Math.round(percent),
+      disk_free: row.disk_free,
+      disk_free_limit: row.disk_free_limit,
+      connections: connections?.filter((node) => node === name).length,
+      leaders: leaders?.filter((node) => node === name).length,
+      alarms: alarms?.filter(({ node }) => node === name).map(({ resource }) => resource),
+      maintenance,
+    };
+  };
+  const nodes = await Promise.all(members.map(rowOf));
+  return { nodes: nodes.toSorted((one, other) => (one.name < other.name ? -1 : 1)), unknown: gaps.all };
+}
+
+const statisticsColumns = [
+  ...['name', 'running', 'applications', 'uptime', 'mem_used', 'mem_limit', 'mem_alarm'],
+  ...['disk_free', 'disk_free_limit', 'disk_free_alarm', 'fd_used', 'fd_total'],
+];

@@ -1,0 +1,88 @@
+import type { Policy } from '../api/policies.js';
+import type { Queue } from '../api/queues.js';
+import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.js';
+import { currentPolicy, withDefaults } from '../queues/quorum/policies.js';
+import { mergeDefinitions } from '../queues/quorum/settings.js';
+import { deliveryLimitOf } from '../queues/rules/delivery-limit.js';
+import type { VhostPolicies } from '../queues/rules/policy.js';
+import { hasFeature } from '../versions/capabilities.js';
+import { policyKeys } from '../versions/refusals/accepted-keys.js';
+import type { Gaps } from './gaps.js';
+
+export interface Source {
+  readonly value: unknown;
+  readonly origin: 'argument' | 'policy' | 'operator_policy' | 'default';
+  readonly policy: string | null;
+}
+
+/** A setting that is in force. Its key is that of a policy, or the name of an argument that no policy can set. */
+export interface Setting extends Source {
+  readonly key: string;
+  readonly overrides: readonly Source[];
+}
+
+/** Says where each setting of a queue comes from, and why the other policies whose patterns match do not apply. */
+export function explainSettings(queue: Queue, all: VhostPolicies, version: string, gaps: Gaps) {
+  const { name = '', type = '', arguments: args = {} } = queue;
+  const target = { name, queueType: type };
+  const contest = (kind: 'policy' | 'operator_policy', candidates: readonly Policy[]) => {
+    const full = candidates.map(withDefaults);
+    const { policy: winner, certain } = currentPolicy(full, { name, type, reported: queue[kind] }, version);
+    if (!certain)
+      gaps.add(`which ${kind.replace('_', ' ')} applies`, `only the broker knows; "${winner?.name}" is assumed`);
+    const rows = full
+      .filter((one) => one === winner || (one['apply-to'] !== 'exchanges' && patternMatches(one.pattern, name)))
+      .toSorted((one, other) => other.priority - one.priority)
+      .map((one) => {
+        const why = whyNotApplied(one, target, winner ? [winner] : [], version);
+        const isTie = why?.rival?.priority === one.priority;
+        const reason = isTie ? `"${winner?.name}" has the same priority, and RabbitMQ chose it` : why?.text;
+        return { name: one.name, kind, priority: one.priority, applies: one === winner, reason: reason ?? null };
+      });
+    const source = (key: string): Source | undefined =>
+      winner && key in winner.definition
+        ? { value: winner.definition[key], origin: kind, policy: winner.name }
+        : undefined;
+    return { rows, source, definition: winner?.definition, keys: keysFor(winner, target) };
+  };
+  const [user, operator] = [contest('policy', all.policies), contest('operator_policy', all.operatorPolicies)];
+  const merged = mergeDefinitions(user.definition, operator.definition);
+  const argumentOf = (key: string) => (policyKeys.has(key) ? `x-${key}` : key);
+  const ownKeys = Object.keys(args)
+    .filter((key) => key !== 'x-queue-type')
+    .map((key) => (key.startsWith('x-') && policyKeys.has(key.slice(2)) ? key.slice(2) : key))
+    .filter((key) => argumentOf(key) in args);
+  const keys = new Set([...ownKeys, ...user.keys, ...operator.keys]);
+  const defaults = {
+    'delivery-limit': deliveryLimitOf(queue, {}, version),
+    overflow: type !== 'stream' && (keys.has('max-length') || keys.has('max-length-bytes')) ? 'drop-head' : undefined,
+    'dead-letter-strategy': type === 'quorum' && keys.has('dead-letter-exchange') ? 'at-most-once' : undefined,
+  };
+  const given = [...keys].flatMap((key): Setting[] => {
+    const value = args[argumentOf(key)];
+    const argument: Source[] = value === undefined ? [] : [{ value, origin: 'argument', policy: null }];
+    const ofPolicies = [operator.source(key), user.source(key)]
+      .filter((one) => one !== undefined)
+      .toSorted((one, other) => Number(other.value === merged[key]) - Number(one.value === merged[key]));
+    const isFirst = policyWins(key, merged[key], value, type, version);
+    const [winner, ...overrides] = isFirst ? [...ofPolicies, ...argument] : [...argument, ...ofPolicies];
+    return winner === undefined ? [] : [{ key, ...winner, overrides }];
+  });
+  const implied = Object.entries(defaults)
+    .filter(([key, value]) => value !== undefined && !keys.has(key))
+    .map(([key, value]): Setting => ({ key, value, origin: 'default', policy: null, overrides: [] }));
+  return {
+    settings: [...given, ...implied].toSorted((one, other) => (one.key < other.key ? -1 : 1)),
+    policies: [...user.rows, ...operator.rows],
+  };
+}
+
+/** Whether a policy outranks an argument: the calls of args_policy_lookup in each queue type (3.12.13 to 4.3.5). */
+function policyWins(key: string, policy: unknown, argument: unknown, type: string, version: string): boolean {
+  const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value));
+  if (/-locator$|^member-placement-tag$/.test(key)) return true;
+  if (type === 'stream' && key !== 'consumer-timeout') return true;
+  if (type === 'quorum' && ['overflow', 'delayed-retry-type'].includes(key)) return true;
+  if (type === 'quorum' && key === 'expires' && hasFeature(version, 'quorum_expires_of_policy_wins')) return true;
+  return /^(max-|delayed-retry-)|(-ttl|-timeout|-limit|expires)$/.test(key) && limit(policy) < limit(argument);
+}

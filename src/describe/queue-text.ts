@@ -1,0 +1,139 @@
+import { printJson } from '../api/json.js';
+import { formatNumber, queueName } from '../checks/finding.js';
+import { type Paint, painter } from '../format/colours.js';
+import { counted, displayWidth, folded, textWidth } from '../format/prose.js';
+import { drawTable } from '../format/terminal-table.js';
+import { shownName, visible } from '../format/visible.js';
+import { intendedArgument } from '../queues/rules/arguments.js';
+import { commandStartIn } from '../text/advice.js';
+import { joinFirst } from '../text/first-few.js';
+import { formatBytes, formatRate } from '../watch/format-numbers.js';
+import type { DeadLetters } from './dead-letters.js';
+import type { QueueDescription } from './queue.js';
+import type { Setting, Source } from './queue-settings.js';
+
+/** Formats the screen of `describe-queue`: a label on the left, and its lines beside it. */
+export function queueText(queue: QueueDescription, colour: boolean): string {
+  const paint = painter(colour);
+  const { leader, replicas, settings, policies, bindings, dead_letters: deadLetters, consumers, health } = queue;
+  const features = (['durable', 'exclusive', 'auto_delete'] as const).filter((feature) => queue[feature]);
+  const state = queue.state ?? 'state unknown';
+  const replicaText = ({ node, state }: { node: string; state: string | null }) =>
+    /^(online|synchronised)$/.test(state ?? '') ? node : paint(`${node} (${state ?? 'state unknown'})`, 'bad');
+  const losers = policies?.filter(({ applies }) => !applies) ?? [];
+  const sections: readonly (readonly [label: string, lines: readonly string[] | null | undefined])[] = [
+    [
+      'Type',
+      [[queue.type, ...features, paint(state, /^(running|idle|live)$/.test(state) ? 'good' : 'bad')].join(', ')],
+    ],
+    [replicas?.length === 0 ? 'Node' : 'Leader', leader === null ? null : [leader]],
+    [queue.type === 'classic' ? 'Mirrors' : 'Replicas', replicas && joined(replicas.map(replicaText))],
+    ['Messages', queue.messages === null ? null : [countsText(queue)]],
+    ['Per second', queue.publish_rate === null ? null : [ratesText(queue)]],
+    ['Settings', settings && orNone(settingLines(settings, paint))],
+    [
+      'Not applied',
+      losers.map((one) => visible(`${sourceName({ origin: one.kind, policy: one.name })}: ${one.reason}`)),
+    ],
+    ['Bindings', bindings && (bindings.length === 0 ? ['only the default exchange'] : firstOf(bindings, bindingLines))],
+    ['Dead letters', queue.type === 'stream' ? [] : deadLetters && [deadLetterText(deadLetters, paint)]],
+    ['Consumers', consumers && orNone(firstOf(consumers, (some) => consumerLines(some, paint)))],
+    ['Health', health && healthLines(health, queueName(queue.vhost, queue.name), paint)],
+    ['Unknown', queue.unknown.map(({ subject, reason }) => visible(`${subject}: ${reason}`))],
+  ];
+  const lines = sections.flatMap(([label, content]) =>
+    (content ?? [paint('unknown', 'warn')]).map((line, at) => {
+      const text = folded(`${' '.repeat(margin)}${line}`);
+      return at === 0 ? `${paint(label, 'label')}${text.slice(label.length)}\n` : `${text}\n`;
+    }),
+  );
+  const title = `Queue ${paint(shownName(queue.name), 'title')} in virtual host ${shownName(queue.vhost)}`;
+  return `${folded(title)}\n${lines.join('')}`;
+}
+
+type Part<Key extends keyof QueueDescription> = Readonly<NonNullable<QueueDescription[Key]>>;
+
+const margin = 14;
+const mostRows = 8;
+
+const joined = (parts: readonly string[]) => (parts.length === 0 ? [] : [parts.join(', ')]);
+const orNone = (lines: readonly string[]) => (lines.length === 0 ? ['none'] : lines);
+const amount = (value: number | null) => (value === null ? 'unknown' : formatNumber(value));
+
+const firstOf = <T>(all: readonly T[], lines: (some: readonly T[]) => readonly string[]): readonly string[] => [
+  ...lines(all.slice(0, mostRows)),
+  ...(all.length > mostRows ? [`and ${formatNumber(all.length - mostRows)} more, which -o json shows`] : []),
+];
+
+function countsText(queue: QueueDescription): string {
+  const size = queue.message_bytes === null ? '' : ` (${formatBytes(queue.message_bytes)})`;
+  const parts = `: ${amount(queue.messages_ready)} ready, ${amount(queue.messages_unacknowledged)} unacknowledged`;
+  return `${amount(queue.messages)}${size}${queue.type === 'stream' ? '' : parts}`;
+}
+
+const ratesText = (queue: QueueDescription): string =>
+  `${formatRate(queue.publish_rate)} published, ${formatRate(queue.deliver_rate)} delivered, ${formatRate(queue.ack_rate)} acknowledged, ${formatRate(queue.redeliver_rate)} redelivered`;
+
+const valueText = (value: unknown): string =>
+  typeof value === 'string' ? shownName(value) : visible(printJson(value));
+
+const sourceName = ({ origin, policy }: Omit<Source, 'value'>): string =>
+  `${origin.replace('_', ' ')}${policy === null ? '' : ` ${shownName(policy)}`}`;
+
+function settingLines(settings: readonly Setting[], paint: Paint): readonly string[] {
+  const pairs = settings.map(({ key, value }) => `${shownName(key)} = ${valueText(value)}`);
+  const width = Math.max(...pairs.map(displayWidth).filter((one) => one <= 38), 0);
+  return settings.flatMap((setting, at) => {
+    const pair = pairs[at] ?? '';
+    const meant = setting.key.startsWith('x-') ? intendedArgument(setting.key) : undefined;
+    return [
+      `${pair}${' '.repeat(Math.max(0, width - displayWidth(pair)))}  ${sourceName(setting)}`,
+      ...setting.overrides.map((one) => paint(`  overrides ${valueText(one.value)} of ${sourceName(one)}`, 'faint')),
+      ...(meant === undefined ? [] : [paint(`  RabbitMQ does not know this argument. Was ${meant} meant?`, 'warn')]),
+    ];
+  });
+}
+
+const bindingLines = (bindings: Part<'bindings'>): readonly string[] =>
+  bindings.map(({ source, routing_key: key, arguments: args }) => {
+    const headers = Object.keys(args).length === 0 ? '' : ` and arguments ${valueText(args)}`;
+    return `from ${shownName(source)} with key ${shownName(key)}${headers}`;
+  });
+
+function deadLetterText({ exchange, routing_key: key, outcome, queues }: DeadLetters, paint: Paint): string {
+  if (exchange === null) return 'are dropped, because the queue has no dead letter exchange';
+  const route = `go to ${exchange === '' ? 'the default exchange' : `exchange ${shownName(exchange)}`}${key === null ? '' : ` with key ${shownName(key)}`}`;
+  const names = `${queues.length === 1 ? 'queue' : 'queues'} ${joinFirst(queues.map(shownName), 5)}`;
+  if (outcome === 'queue') return `${route}, and end in ${paint(names, 'good')}`;
+  if (outcome === 'missing-exchange') return `${route}, ${paint('but that exchange does not exist', 'bad')}`;
+  if (outcome === 'no-queue') return `${route}, ${paint('but reach no queue from there', 'bad')}`;
+  const end = queues.length === 0 ? 'a queue only if their key names one' : `${names} only if a binding matches them`;
+  return `${route}, and ${paint(`reach ${end}`, 'warn')}`;
+}
+
+function consumerLines(consumers: Part<'consumers'>, paint: Paint): readonly string[] {
+  if (consumers.length === 0) return [];
+  const isLimit = (one: (typeof consumers)[number]) => one.shares_channel === true && Boolean(one.unacknowledged);
+  const rows = consumers.map((one) => [
+    `${one.connection_name ?? one.tag}${one.active ? '' : ' (inactive)'}`,
+    `${one.user ?? 'unknown'}@${one.peer_host ?? 'unknown'}`,
+    !one.ack_required ? 'auto-ack' : one.prefetch_count === 0 ? 'unlimited' : amount(one.prefetch_count),
+    `${isLimit(one) ? 'up to ' : ''}${amount(one.unacknowledged)}`,
+  ]);
+  const layout = { tableHeaders: true, silent: false, width: textWidth(Number.POSITIVE_INFINITY) - margin, paint };
+  return [...drawTable(['client', 'from', 'prefetch', 'unacked'], rows, layout)].join('').trimEnd().split('\n');
+}
+
+function healthLines({ findings, not_checked: unchecked }: Part<'health'>, name: string, paint: Paint) {
+  const tones = { critical: 'bad', warning: 'warn', note: 'plain' } as const;
+  // A long name would fill the screen. A short one may also be an ordinary word, and a command needs it whole.
+  const brief = (line: string) =>
+    visible(name.length > 30 && commandStartIn(line) === -1 ? line.replaceAll(name, 'this queue') : line);
+  const found = findings.flatMap(({ level, message, advice }) => [
+    `${paint(level, tones[level as keyof typeof tones])}: ${brief(message)}`,
+    ...advice.split('\n').map((line) => `  ${brief(line)}`),
+  ]);
+  const names = [...new Set(unchecked.map(({ check }) => check))];
+  if (names.length === 0) return found.length === 0 ? [paint('no problem found', 'good')] : found;
+  return [...found, `${counted(names.length, 'check')} could not run: ${names.join(', ')}`];
+}

@@ -1,0 +1,158 @@
+import { type ManagementApi, path } from '../api/management-api.js';
+import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.js';
+import { type Queue, withCurrentPlacement } from '../api/queues.js';
+import { expectList, expectObject, messageRate } from '../api/shapes.js';
+import type { Binding } from '../api/topology.js';
+import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.js';
+import { isOutOfService, type ScannedQueue } from '../checks/facts/queue-scan.js';
+import { type AnsweringNode, withApi } from '../checks/facts/snapshot.js';
+import { checkQueue } from '../checks/queues/queues.js';
+import type { Cluster } from '../cluster/cluster.js';
+import { requireVisibility } from '../cluster/visibility.js';
+import type { Settings } from '../config/settings.js';
+import { CheckFailed, NotFound, NotPermitted } from '../errors.js';
+import { configuredOptions } from '../health/run-health.js';
+import { skippedChecks } from '../health/take-health.js';
+import { typeOfQueue } from '../queues/quorum/convert.js';
+import { getDefinition } from '../queues/rules/delivery-limit.js';
+import { readVhostPolicies } from '../queues/rules/policy.js';
+import { fetchMembers, numberOf } from '../watch/requests.js';
+import { describeConsumers } from './consumers.js';
+import { followDeadLetters } from './dead-letters.js';
+import { Gaps, withDeadline } from './gaps.js';
+import { explainSettings } from './queue-settings.js';
+
+/** The JSON of `describe-queue`. Null means unknown, and `unknown` has the reasons. */
+export type QueueDescription = NonNullable<Awaited<ReturnType<typeof describeQueue>>>;
+
+/** Reads all about one queue, and lists no others. Undefined if it does not exist. Throws the API errors of its lookup. */
+export async function describeQueue(cluster: Cluster, options: Settings, vhost: string, name: string) {
+  const record = await getDefinition(cluster.api, vhost, name).catch(async (error: unknown) => {
+    if (!(error instanceof NotFound)) throw error;
+    await requireVisibility(cluster.api, vhost);
+  });
+  if (record === undefined) return undefined;
+  const [api, gaps] = [withDeadline(cluster.api), new Gaps()];
+  const bindingsPath = path`queues/${vhost}/${name}/bindings`;
+  const [{ rabbitmq: version }, overview, policies, bindings] = await Promise.all([
+    cluster.version(),
+    gaps.read('statistics', () => getFullOverview(api)),
+    gaps.read('settings and dead letters', () => readVhostPolicies(api, vhost)),
+    gaps.read('bindings', async () => expectList<Binding>(api, await api.request('GET', bindingsPath))),
+  ]);
+  const scanned = await readFigures(cluster, api, { ...record, vhost, name }, overview, gaps);
+  const { queue, hasStatistics } = scanned;
+  const explained = policies && explainSettings(queue, policies, version, gaps);
+  const [deadLetters, consumers, health] = await Promise.all([
+    explained && gaps.read('dead letters', () => followDeadLetters(api, queue, explained.settings, policies.policies)),
+    hasStatistics ? describeConsumers(api, queue, gaps) : undefined,
+    gaps.read('health', () => askHealth(cluster, api, options, overview, scanned)),
+  ]);
+  const hasRates = hasStatistics && statisticsModeOf(overview ?? {}) === 'rates';
+  if (hasStatistics && !hasRates) gaps.add('rates', whyNoRates(overview ?? {}));
+  const rate = (counter: string) => (hasRates ? (messageRate(queue, [counter], 'messages') ?? null) : null);
+  const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
+  return {
+    vhost,
+    name,
+    type: queue.type ?? '',
+    state: queue.state ?? null,
+    durable: queue.durable === true,
+    auto_delete: queue.auto_delete === true,
+    exclusive: queue.exclusive === true,
+    leader: (queue.leader ?? queue.node) || null,
+    replicas: replicasOf(queue),
+    messages: count('messages'),
+    messages_ready: count('messages_ready'),
+    messages_unacknowledged: count('messages_unacknowledged'),
+    message_bytes: count('message_bytes'),
+    publish_rate: rate('publish'),
+    deliver_rate: rate('deliver_get'),
+    ack_rate: rate('ack'),
+    redeliver_rate: rate('redeliver'),
+    settings: explained?.settings ?? null,
+    policies: explained?.policies ?? null,
+    bindings:
+      bindings
+        ?.filter(({ source }) => source !== '')
+        .map(({ source = '', routing_key = '', arguments: args = {} }) => ({ source, routing_key, arguments: args })) ??
+      null,
+    dead_letters: deadLetters ?? null,
+    consumers: consumers ?? null,
+    health: health ?? null,
+    unknown: gaps.all,
+  };
+}
+
+/** Adds the statistics to the record of a queue. Without them, it adds the counts that the leader's node gives. */
+async function readFigures(
+  cluster: Cluster,
+  api: ManagementApi,
+  record: Queue,
+  overview: Overview | undefined,
+  gaps: Gaps,
+): Promise<ScannedQueue> {
+  const place = path`queues/${record.vhost ?? ''}/${record.name ?? ''}`;
+  const areOff = overview?.disable_stats === true;
+  const read = async () => expectObject<Queue>(api, await api.request('GET', place));
+  const sampled = overview && !areOff ? await gaps.read('statistics', read) : undefined;
+  const merged = { ...(sampled ? withCurrentPlacement(sampled, record) : record), type: typeOfQueue(record) };
+  // Statistics outlive the node that reported them, and the record knows which nodes run.
+  const online = merged.online?.filter((node) => record.online?.includes(node) ?? true);
+  const queue: Queue = { ...merged, ...(online && { online }), ...(isOutOfService(record) && { state: record.state }) };
+  if (sampled?.messages !== undefined && !isOutOfService(queue)) return { queue, hasStatistics: true };
+  if (areOff || sampled) gaps.add('rates and consumers', areOff ? statisticsOff : queueWithoutStatistics);
+  const totals = await gaps.read('counts', async () => {
+    if (isOutOfService(queue)) throw new CheckFailed('the queue is not running');
+    if (queue.type === 'stream') throw new CheckFailed('only the statistics count a stream');
+    // Any other node answers 0 for a quorum queue.
+    const [leader] = queue.type === 'quorum' ? await cluster.named([queue.leader ?? queue.node ?? '']) : [];
+    const query = { disable_stats: true, enable_queue_totals: true };
+    const counted = await withDeadline(leader?.api ?? api, 3000).request('GET', place, { query });
+    const { messages, messages_ready, messages_unacknowledged, state } = expectObject<Queue>(api, counted);
+    if (messages === undefined) throw new CheckFailed('this version counts a single queue only in its statistics');
+    return { messages, messages_ready, messages_unacknowledged, state } as Queue;
+  });
+  return { queue: { ...queue, ...totals }, hasStatistics: false };
+}
+
+/** The members of a quorum queue or stream, or the mirrors of a classic queue. */
+function replicasOf({ type, members, online, slave_nodes: mirrors, synchronised_slave_nodes: synchronised }: Queue) {
+  const stateIn = (good: unknown, node: string, [yes, no]: readonly [string, string]) => ({
+    node,
+    state: Array.isArray(good) ? (good.includes(node) ? yes : no) : null,
+  });
+  if (type === 'quorum' || type === 'stream')
+    return members?.toSorted().map((node) => stateIn(online, node, ['online', 'offline'])) ?? null;
+  const nodes: readonly string[] = Array.isArray(mirrors) ? mirrors : [];
+  return nodes.toSorted().map((node) => stateIn(synchronised, node, ['synchronised', 'unsynchronised']));
+}
+
+/** Runs the checks that `health` has for each queue, with the thresholds of the config file. */
+async function askHealth(
+  cluster: Cluster,
+  api: ManagementApi,
+  settings: Settings,
+  overview: Overview | undefined,
+  scanned: ScannedQueue,
+) {
+  if (overview === undefined) throw new CheckFailed('its checks need the statistics');
+  const view = await fetchMembers(api, undefined).catch((error: unknown) => {
+    throw error instanceof NotPermitted ? new CheckFailed('its checks need a user with the tag monitoring') : error;
+  });
+  const node = withApi(await cluster.answering(), api);
+  const member: AnsweringNode = { name: node.name, node, overview, view, answersWhoami: true };
+  const options = configuredOptions(settings);
+  const snapshot = { cluster, limits: options.limits, nodes: [member], apiOnly: true, hasNotes: true };
+  const { found, notes = [], notChecked } = await checkQueue(member, snapshot, scanned);
+  const isWanted = ({ check }: { readonly check: string }) => !skippedChecks(options).includes(check);
+  return {
+    findings: [...found, ...notes].filter(isWanted).map(({ check, level, problem, advice }) => ({
+      check,
+      level: level === 'ok' ? 'note' : level,
+      message: problem,
+      advice,
+    })),
+    not_checked: notChecked.filter(isWanted).map(({ check, reason }) => ({ check, reason })),
+  };
+}
