@@ -19,6 +19,10 @@ export async function listVhostPermissions(api: ManagementApi, vhost: string): P
   return expectList(api, await api.request('GET', path`vhosts/${vhost}/permissions`));
 }
 
+export async function listAllPermissions(api: ManagementApi): Promise<readonly Permission[]> {
+  return expectList(api, await api.request('GET', path`permissions`));
+}
+
 /** Lists a user's permissions in all virtual hosts. Throws NotFound. */
 export async function listUserPermissions(api: ManagementApi, user: string): Promise<readonly Permission[]> {
   return expectList(api, await api.request('GET', path`users/${user}/permissions`));

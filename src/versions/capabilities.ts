@@ -191,6 +191,10 @@ export const features = {
   amqp10_transient_by_default: { since: '4.2.0' },
   minimum_frame_of_8192: { since: '4.1.0' },
   message_limit_of_16_mib: { since: '4.0.0' },
+  // rabbit_stream_reader: the limit max-connections of a virtual host counts for the stream protocol too.
+  connection_limit_of_streams: { since: ['4.2.7', '4.3.1'] },
+  // rabbit_mqtt_processor: before, the options of a subscription are an Erlang record, which HTTP omits.
+  mqtt_options_in_binding_table: { since: '4.1.0' },
   // Before, the broker keeps the count in that header, and drops a published message that runs in a cycle.
   ignores_published_x_death: { since: '4.0.0' },
   // The notes of 4.0 list this change, but it comes with Erlang 26, which 3.13 already needs.

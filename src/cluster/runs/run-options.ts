@@ -42,7 +42,10 @@ export const overrides = {
   'moved-keys': 'continue even if a consistent-hash exchange will send keys to other queues',
   'lost-replicas': 'continue even if mirrored queues will have no replica',
   'other-users': 'continue even if the target has users of the same name, which keep their passwords',
-  'target-clients': 'continue even if clients use the virtual host on the target already',
+  'target-clients': 'continue even if clients use the virtual host on the target already; the move disconnects them',
+  'target-changes': 'continue even if copied policies, bindings or limits change what the target has of its own',
+  'stopped-links': 'continue even if shovels and upstreams of other virtual hosts will stop',
+  'reset-subscriptions': 'continue even if the subscriptions of MQTT 5 sessions get the default options',
 } as const;
 
 export type Override = keyof typeof overrides;

@@ -16,12 +16,14 @@ import { becomesDenied } from '../../checks/upgrade/deprecations.js';
 import { connectionText } from '../../runs/vhosts/connections.js';
 import { about } from '../../runs/vhosts/findings.js';
 import { commandInCluster } from '../../text/advice.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { levelOfMove, liftedBy } from './definition-checks.js';
 import type { MoveSurvey } from './move-checks.js';
+import { isSessionQueue } from './mqtt-sessions.js';
 
 export async function clientVerdicts(survey: MoveSurvey): Promise<readonly Verdict[]> {
   const { options, ours, theirs } = survey;
-  const { vhost, to } = options;
+  const { vhost, from, to } = options;
   const [refused, changed, amqp10, connections] = await Promise.all([
     refusedClients(survey),
     changedDefinitions(ours.cluster.api, survey.source.version, survey.target.version),
@@ -44,8 +46,8 @@ export async function clientVerdicts(survey: MoveSurvey): Promise<readonly Verdi
   const present = about(
     levelOfMove(options),
     connections.filter((one) => one.vhost === vhost).map((one) => ({ name: connectionText(one) })),
-    `clients use ${vhost} on ${to} already. After the move they would get its real messages`,
-    'If they belong to a rehearsal, stop them.',
+    `the move disconnects these clients of ${to}, and keeps them out of ${vhost} until it ends`,
+    `If they belong to a rehearsal, stop them, or they get the real messages of ${from}. If they belong to another application, it has the same downtime as the one that moves.`,
   );
   return [
     ...toVerdicts('clients', found, 'the target accepts the connected clients'),
@@ -85,8 +87,8 @@ async function refusedClients({ options, ours, theirs, source, target }: MoveSur
       'message-loss',
       about(
         levelOfMove(options),
-        speaking(/^stream/i),
-        `no limit keeps out the stream protocol, so these users could go on using ${from}`,
+        hasFeature(source.version, 'connection_limit_of_streams') ? [] : speaking(/^stream/i),
+        `in RabbitMQ ${source.version} no limit keeps out the stream protocol, so these users could go on using ${from}`,
         'Stop their applications for the move.',
       ),
     ),
@@ -96,6 +98,14 @@ async function refusedClients({ options, ours, theirs, source, target }: MoveSur
         about(level === 'blocker' ? levelOfMove(options) : level, named(names), `on ${to}, ${problem}`, advice),
       ),
       ...about(levelOfMove(options), named(oldAddresses), `${oldAddressesText}, which ${hop.to} denies by default`),
+      ...about(
+        levelOfMove(options),
+        offered.length === 0 || offered.some(({ protocol }) => protocol?.includes('mqtt'))
+          ? []
+          : source.queues.filter(({ name, definition }) => isSessionQueue(name) && !definition.exclusive),
+        `${to} has no listener for MQTT, which the clients of these persistent sessions need`,
+        'Enable the plugin rabbitmq_mqtt there.',
+      ),
       ...[...new Set(lacking.map(({ protocol }) => protocol))].flatMap((protocol) =>
         about(
           levelOfMove(options),

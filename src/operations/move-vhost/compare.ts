@@ -1,11 +1,11 @@
 // Finds what the target needs to have the definitions of the source, and what it cannot get.
 
 import type { Fields } from '../../api/definitions.js';
-import type { Policy } from '../../api/policies.js';
+import type { Policy, PolicyKind } from '../../api/policies.js';
 import { type Binding, hasVoidValue } from '../../api/topology.js';
 import { tagsOf } from '../../api/users.js';
 import { canonicalJson } from '../../definitions/defined-objects.js';
-import { kindSpecs, policiesOf } from '../../definitions/document.js';
+import { hasKeys, kindSpecs, policiesOf, withoutKeys } from '../../definitions/document.js';
 import { isBuiltInExchange } from '../../definitions/import-obstacles.js';
 import { isDeclarable, isOwnObject, isProviderPolicyName } from '../../definitions/own-objects.js';
 import { dropMirroring } from '../../definitions/quorum-export.js';
@@ -17,6 +17,8 @@ import { lacking } from '../../runs/vhosts/bindings.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { type Broker, type CheckedKind, findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import type { Definitions } from './definitions.js';
+import { portableBinding } from './mqtt-sessions.js';
+import { compareSettings, fingerprintOf, isPolicy } from './settings.js';
 
 export type Comparison = ReturnType<typeof compareDefinitions>;
 
@@ -49,21 +51,35 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
   // HTTP shows a void value as a text, and the exchange may come from a plugin or a setting that the target lacks.
   const isBindable = ({ source: name, arguments: args }: Binding) =>
     exists(name) && (!hasVoidValue(args) || ['direct', 'fanout', 'topic'].includes(types.get(name) ?? ''));
-  const missingBindings = lacking(target.bindings, bindings);
+  const portable = (all: readonly Binding[]) => all.map((one) => portableBinding(one, target.version));
+  const missingBindings = lacking(portable(target.bindings), portable(bindings));
   const policiesOfKind = (key: keyof VhostPolicies, kind: CheckedKind) =>
     newPolicies(source, target, key).filter((one) => accepts(kind, { ...one }, `policy ${one.name}`));
   const changed = {
     policies: policiesOfKind('policies', 'policies'),
     operatorPolicies: policiesOfKind('operatorPolicies', 'operator_policies'),
   };
-  const after = (key: keyof VhostPolicies) => [...byName([...target[key], ...changed[key]]).values()];
   const permitted = new Set(source.permissions.map(({ user }) => user));
   const users = source.users.filter((user) => permitted.has(user.name) && !tagsOf(user).includes('protected'));
   const userNames = new Set(users.map(({ name }) => name));
-  const newRows = <Row extends { readonly user?: string }>(wanted: readonly Row[], present: readonly Row[]) => {
-    const known = new Set(present.map(canonicalJson));
-    return wanted.filter((row) => userNames.has(row.user) && !known.has(canonicalJson(row)));
+  const settings = compareSettings(source, target, userNames);
+  const writesOf = (key: keyof VhostPolicies, kind: PolicyKind) => {
+    const after = byName(target[key]);
+    // The lowest goes first, so that no queue falls to it.
+    const removed = settings.changes
+      .flatMap((one) => (one.kind === kind && after.get(one.name)) || [])
+      .toSorted((one, other) => (one.priority ?? 0) - (other.priority ?? 0));
+    const writes = [
+      ...changed[key].map((policy) => ({ name: policy.name ?? '', policy })),
+      ...removed.map((old) => ({ name: old.name ?? '', policy: mirroringOf(old, source) })),
+    ]
+      .filter(({ name, policy }) => canonicalJson(policy ?? null) !== canonicalJson(after.get(name) ?? null))
+      .map((write) => ({ ...write, kind, replaces: after.has(write.name) }));
+    for (const { name, policy } of writes) policy ? after.set(name, policy) : after.delete(name);
+    return { writes, after };
   };
+  const [own, operators] = [writesOf('policies', 'policies'), writesOf('operatorPolicies', 'operator-policies')];
+  const granted = new Set(target.permissions.map(canonicalJson));
   const there = { users: byName(target.users), queues: byName(target.queues), exchanges: byName(target.exchanges) };
   const differs = (kind: 'queues' | 'exchanges', one: Fields, other: Fields | undefined) =>
     other !== undefined && canonicalJson(fieldsOf(kind, one)) !== canonicalJson(fieldsOf(kind, other));
@@ -73,12 +89,20 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
     missing: {
       ...changed,
       users: users.filter(({ name }) => !there.users.has(name)),
-      permissions: newRows(source.permissions, target.permissions),
-      topicPermissions: newRows(source.topicPermissions, target.topicPermissions),
+      permissions: source.permissions.filter((row) => userNames.has(row.user) && !granted.has(canonicalJson(row))),
       exchanges: exchanges.filter(({ name }) => !there.exchanges.has(name)),
       queues: queues.filter(({ name }) => !there.queues.has(name)),
       bindings: missingBindings.filter(isBindable),
     },
+    policyWrites: [...own.writes, ...operators.writes],
+    settings,
+    /** For the record of the source, whose size is limited. The way back only names the settings beyond these. */
+    handedOver: settings.shared
+      .filter((one) => !isPolicy(one) || (one.kind === 'policies' ? own : operators).after.has(one.name))
+      .slice(0, 1000)
+      .map(fingerprintOf),
+    /** Only the target has these. */
+    staleBindings: lacking(portable(source.bindings), portable(target.bindings)),
     refused,
     unbindable: missingBindings.filter((one) => !isBindable(one)),
     /** The target has these with other properties. */
@@ -93,7 +117,7 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
       const other = there.users.get(name);
       return other !== undefined && other.password_hash !== password_hash ? [other] : [];
     }),
-    policiesAfter: { policies: after('policies'), operatorPolicies: after('operatorPolicies') },
+    policiesAfter: { policies: [...own.after.values()], operatorPolicies: [...operators.after.values()] },
   };
 }
 
@@ -120,6 +144,14 @@ const fieldsOf = (kind: 'queues' | 'exchanges', object: Fields): Fields =>
 
 const byName = <T extends { readonly name?: string }>(objects: readonly T[]) =>
   new Map(objects.map((one) => [one.name, one]));
+
+/** Returns what stays of a policy that the source has removed: the mirrors, if the source could not have them. */
+function mirroringOf(policy: Policy, source: Definitions): Policy | undefined {
+  const definition = withoutKeys(policy.definition, /^(?!ha-)/);
+  return hasKeys({ definition }) && !hasFeature(source.version, 'mirrored_queues')
+    ? { ...policy, definition }
+    : undefined;
+}
 
 /** Returns the policies that the target lacks, or has in another form. On the way back, it keeps its mirrors. */
 function newPolicies(source: Definitions, target: Definitions, key: keyof VhostPolicies): readonly Policy[] {

@@ -1,15 +1,15 @@
-// Gives one side the definitions of the other. It adds and updates, and deletes nothing.
+// Gives one side the definitions of the other. It deletes no queue, exchange, binding or user.
 
-import { putUserLimit, putVhostLimits } from '../../api/limits.js';
+import { deleteUserLimit, deleteVhostLimits, listVhostLimits, putUserLimit, putVhostLimits } from '../../api/limits.js';
 import { listNodes } from '../../api/nodes.js';
-import { type Permission, putTopicPermission } from '../../api/permissions.js';
-import { putPolicy } from '../../api/policies.js';
+import { deleteTopicPermissions, type Permission, putTopicPermission } from '../../api/permissions.js';
+import { deletePolicy, putPolicy } from '../../api/policies.js';
 import { type Binding, declareExchange, declareQueue } from '../../api/topology.js';
 import { existingPasswordFields, putUser, tagsOf } from '../../api/users.js';
 import { putVhost } from '../../api/vhosts.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { canonicalJson } from '../../definitions/defined-objects.js';
-import { kindSpecs, withoutKeys } from '../../definitions/document.js';
+import { kindSpecs } from '../../definitions/document.js';
 import { CheckFailed } from '../../errors.js';
 import { withDefaults } from '../../queues/quorum/policies.js';
 import { readRoutes } from '../../queues/rules/routes.js';
@@ -20,6 +20,7 @@ import { grant } from '../../runs/vhosts/permissions.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import type { Comparison } from './compare.js';
 import type { Definitions } from './definitions.js';
+import type { Setting } from './settings.js';
 import type { Side } from './side.js';
 
 /** Throws CheckFailed for the first blocker that the operator has not lifted. */
@@ -60,16 +61,34 @@ async function lend(to: Side, before: Permission | undefined): Promise<void> {
 
 const hasOwnType = ({ vhost }: Definitions): boolean => ![undefined, 'undefined'].includes(vhost?.default_queue_type);
 
-/** Policies come first, so that no queue is ever without its settings. */
-export async function copyPolicies(to: Side, { missing }: Comparison): Promise<void> {
-  const all = [
-    ...missing.policies.map((policy) => ({ policy, kind: 'policies' as const })),
-    ...missing.operatorPolicies.map((policy) => ({ policy, kind: 'operator-policies' as const })),
-  ];
-  for (const { policy, kind } of all) {
-    const { name, ...body } = withDefaults(policy);
-    await putPolicy(to.api, to.vhost, name, body, kind);
+/**
+ * Policies come first, so that no queue is ever without its settings. A queue must not fall to a lower policy in
+ * between, so new ones precede replaced ones, those of high priority the others, and the removals come last.
+ */
+export async function copyPolicies(to: Side, { policyWrites, settings }: Comparison): Promise<void> {
+  const { api, vhost } = to;
+  const writes = policyWrites
+    .flatMap(({ policy, ...write }) => (policy ? { ...write, ...withDefaults(policy) } : []))
+    .toSorted((one, other) => Number(one.replaces) - Number(other.replaces) || other.priority - one.priority);
+  for (const { name, kind, replaces, ...body } of writes) await putPolicy(api, vhost, name, body, kind);
+  for (const { name, kind } of policyWrites.filter(({ policy }) => !policy)) await deletePolicy(api, vhost, name, kind);
+  // The old limit could refuse the queues. The new one follows them.
+  if (settings.changes.some(({ kind, name, replaces }) => kind === 'limit' && name === 'max-queues' && replaces))
+    await setLimit(to, 'max-queues', undefined);
+}
+
+/** A closed virtual host gets its `max-connections` when it opens: that of the source, or else the one in its record. */
+async function setLimit(to: Side, name: string, value: unknown): Promise<void> {
+  const { api, vhost } = to;
+  const { closed } = to.record;
+  const { [name]: old, ...others } = (await listVhostLimits(api, vhost))[0]?.value ?? {};
+  if (name === 'max-connections' && (closed || old === 0)) {
+    if (closed && value === undefined) await to.save({ closed: { since: closed.since } });
+    return;
   }
+  if (old === value) return;
+  const limits = value === undefined ? others : { ...others, [name]: value };
+  await (Object.keys(limits).length > 0 ? putVhostLimits(api, vhost, limits) : deleteVhostLimits(api, vhost));
 }
 
 /** Declares these missing queues with their bindings, and changes no other routing: that side may serve. */
@@ -120,28 +139,24 @@ export async function copyRings(from: Side, to: Side, present: readonly Binding[
 }
 
 /** Limits and topic permissions restrict a client, so they are in place before its permission. */
-export async function copyAccess(to: Side, source: Definitions, target: Definitions, { missing }: Comparison) {
-  const { api, vhost, record } = to;
-  const copied =
-    record.closed || target.limits['max-connections'] === 0
-      ? withoutKeys(source.limits, /^max-connections$/)
-      : source.limits;
-  const limits = { ...target.limits, ...copied };
-  if (canonicalJson(limits) !== canonicalJson(target.limits)) await putVhostLimits(api, vhost, limits);
+export async function copyAccess(to: Side, source: Definitions, { missing, settings }: Comparison) {
+  const { api, vhost } = to;
+  const changes = (kind: Setting['kind']) => settings.changes.filter((one) => one.kind === kind);
+  for (const { name, value } of changes('limit')) await setLimit(to, name, value);
   await to.each('copying users', missing.users, (user) =>
     putUser(api, user.name ?? '', { tags: tagsOf(user).join(), ...existingPasswordFields(user) }),
   );
-  const userLimits = missing.permissions.flatMap(({ user = '' }) =>
-    Object.entries({ ...source.userLimits.get(user) })
-      .filter(([limit]) => hasFeature(to.version, 'user_limits') && target.userLimits.get(user)?.[limit] === undefined)
-      .map(([limit, value]) => ({ user, limit, value })),
-  );
-  await to.each('copying limits', userLimits, ({ user, limit, value }) => putUserLimit(api, user, limit, value), 1);
   await to.each(
-    'copying topic permissions',
-    missing.topicPermissions,
-    ({ user = '', exchange = '', write = '', read = '' }) =>
-      putTopicPermission(api, vhost, user, { exchange, write, read }),
+    'copying limits',
+    changes('user-limit'),
+    ({ user = '', name, value }) =>
+      value === undefined ? deleteUserLimit(api, user, name) : putUserLimit(api, user, name, value),
+    1,
+  );
+  await to.each('copying topic permissions', changes('topic-permission'), ({ user = '', name: exchange, value }) =>
+    value === undefined
+      ? deleteTopicPermissions(api, vhost, user, exchange)
+      : putTopicPermission(api, vhost, user, { exchange, ...(value as { write: string; read: string }) }),
   );
   // The run needs its own full permissions until its end.
   const before = source.permissions.find(({ user }) => user === to.user);

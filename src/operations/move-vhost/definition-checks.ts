@@ -1,29 +1,34 @@
 // Judges what the target would make of the definitions. The plan shows this, and the run repeats it before each copy.
 
+import { asRecord } from '../../api/shapes.js';
 import { tagsOf } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Override } from '../../cluster/runs/run-options.js';
 import { canonicalJson } from '../../definitions/defined-objects.js';
-import { withoutKeys } from '../../definitions/document.js';
+import { hasKeys, kindSpecs, withoutKeys } from '../../definitions/document.js';
 import { isOwnObject } from '../../definitions/own-objects.js';
 import { noLimit } from '../../queues/quorum/policies.js';
 import { refusedRetries } from '../../queues/rules/entrance.js';
 import { policyDefinitionOf } from '../../queues/rules/policy.js';
+import { bytesIn, lengthLimitsOf } from '../../queues/rules/room.js';
 import { bindingText } from '../../queues/rules/routes.js';
-import { grouped, lacking } from '../../runs/vhosts/bindings.js';
+import { grouped } from '../../runs/vhosts/bindings.js';
 import { about } from '../../runs/vhosts/findings.js';
-import { commandInCluster, commandToType } from '../../text/advice.js';
+import { commandInCluster, commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { type Comparison, isCopied } from './compare.js';
 import type { Definitions } from './definitions.js';
 import type { MoveOptions } from './options.js';
+import { isPolicy, settingText } from './settings.js';
 
 export interface Judged {
   readonly options: MoveOptions;
   readonly source: Definitions;
   readonly target: Definitions;
   readonly comparison: Comparison;
+  /** rabbitctl's user on the target. Absent in a run, which has borrowed all permissions there. */
+  readonly login?: string;
 }
 
 export const definitionVerdicts = (judged: Judged): readonly Verdict[] => [
@@ -32,7 +37,25 @@ export const definitionVerdicts = (judged: Judged): readonly Verdict[] => [
   ...toVerdicts('policies', otherSettings(judged), 'every queue keeps the settings of its policies'),
   ...toVerdicts('users', users(judged), 'the users keep their passwords and permissions'),
   ...toVerdicts('routing', routing(judged), 'the routing stays the same'),
+  ...toVerdicts('not-copied', notCopied(judged), ''),
+  ...toVerdicts('mqtt', lostOptions(judged), ''),
+  ...toVerdicts('full-queues', fullQueues(judged), ''),
 ];
+
+/** Surrounds advice for a queue or exchange of the target with the commands that lend rabbitctl's user the permission. */
+export function withPermission({ options: { vhost, to }, target, login = '' }: Judged, advice: string): string {
+  const row = target.permissions.find(({ user }) => user === login);
+  const rights = [row?.configure ?? '', row?.write ?? '', row?.read ?? ''];
+  if (!target.users.some(({ name }) => name === login) || rights.every((one) => one === '.*')) return advice;
+  const restore = commandInCluster(to, row ? 'set_permissions' : 'clear_permissions', [login, ...(row ? rights : [])], {
+    vhost,
+  });
+  return lines(
+    `Your user needs a permission first: ${commandInCluster(to, 'set_permissions', [login, '.*', '.*', '.*'], { vhost })}`,
+    advice,
+    `Then take that permission back: ${restore}`,
+  );
+}
 
 export const liftedBy = (override: Override, found: readonly RunFinding[]): readonly RunFinding[] =>
   found.map((one) => ({ ...one, override }));
@@ -51,8 +74,9 @@ const refusals = ({ options, comparison }: Judged): readonly RunFinding[] =>
     };
   });
 
-function conflicts({ options: { vhost, to }, comparison }: Judged): readonly RunFinding[] {
-  const { queues, exchanges } = comparison.conflicts;
+function conflicts(judged: Judged): readonly RunFinding[] {
+  const { vhost, to } = judged.options;
+  const { queues, exchanges } = judged.comparison.conflicts;
   const deleteQueue = commandInCluster(to, 'delete_queue', [queues[0]?.name ?? ''], { vhost });
   const deleteExchange = commandInCluster(to, 'delete_exchange', [exchanges[0]?.name ?? ''], { vhost });
   return [
@@ -60,13 +84,13 @@ function conflicts({ options: { vhost, to }, comparison }: Judged): readonly Run
       'blocker',
       queues,
       `${to} has queues of the same name with another type or other arguments`,
-      `If you need neither them nor their messages, delete each: ${deleteQueue}`,
+      withPermission(judged, `If you need neither them nor their messages, delete each: ${deleteQueue}`),
     ),
     ...about(
       'blocker',
       exchanges,
       `${to} has exchanges of the same name with other properties`,
-      `If no application uses these exchanges, delete each: ${deleteExchange}`,
+      withPermission(judged, `If no application uses these exchanges, delete each: ${deleteExchange}`),
     ),
   ];
 }
@@ -113,7 +137,7 @@ function otherSettings({ options, source, target, comparison }: Judged): readonl
   );
 }
 
-const isAdministrator = (user: Definitions['users'][number]): boolean => tagsOf(user).includes('administrator');
+export const isAdministrator = (user: Definitions['users'][number]): boolean => tagsOf(user).includes('administrator');
 
 function users({ options: { vhost, from, to }, source, target, comparison }: Judged): readonly RunFinding[] {
   const permitted = new Set([
@@ -152,12 +176,84 @@ function users({ options: { vhost, from, to }, source, target, comparison }: Jud
   ];
 }
 
+function notCopied({ options: { vhost, from, to }, source, target, comparison }: Judged): readonly RunFinding[] {
+  const isBack = target.handedOver !== undefined;
+  const isMirroring = (policy: unknown) => !hasKeys({ definition: withoutKeys(asRecord(policy).definition, /^ha-/) });
+  const mirroring = new Set(
+    [...target.policies, ...target.operatorPolicies].filter(isMirroring).map(({ name }) => name),
+  );
+  const kept = comparison.settings.kept.filter((one) => !isPolicy(one) || (isBack && !mirroring.has(one.name)));
+  const tags = new Map(target.users.map((user) => [user.name, tagsOf(user).toSorted().join()]));
+  const permitted = new Set(source.permissions.map(({ user }) => user));
+  const retagged = source.users.filter(
+    (user) => permitted.has(user.name) && ![undefined, tagsOf(user).toSorted().join()].includes(tags.get(user.name)),
+  );
+  const [ours, theirs] = [source, target].map((side) => kindSpecs.vhosts.fields({ ...side.vhost }));
+  const known = new Set(source.exchanges.map(({ name }) => name));
+  const onlyBack = [
+    ...['description', 'tags']
+      .filter((key) => String(ours?.[key]) !== String(theirs?.[key]))
+      .map((key) => `${key} of ${vhost}`),
+    ...target.exchanges
+      .filter((one) => !known.has(one.name) && !isOwnObject('exchanges', one))
+      .map(({ name }) => `exchange ${name}`),
+  ];
+  // One finding shows only a few names, and must not hide a kind.
+  return [
+    ...[...grouped(kept, ({ kind }) => kind).values()].map((some) => some.map(settingText)),
+    retagged.map(({ name }) => `tags of user ${name}`),
+    isBack ? onlyBack : [],
+  ].flatMap((names) =>
+    about(
+      'warning',
+      names.map((name) => ({ name })),
+      `these differ on ${from}, and stay as ${to} has them`,
+    ),
+  );
+}
+
+const lostOptions = ({ options, comparison }: Judged): readonly RunFinding[] =>
+  liftedBy(
+    'reset-subscriptions',
+    about(
+      'blocker',
+      comparison.missing.bindings
+        .filter((one) => one.losesOptions)
+        .map(({ destination = '' }) => ({ name: destination })),
+      `these MQTT 5 sessions keep their messages, topic filters and QoS on ${options.to}, but lose the subscription options No Local, Retain As Published and Subscription Identifier`,
+      'A client that uses one of these options must subscribe again after the move. Other clients notice nothing.',
+    ),
+  );
+
+/** The run judges this again once the clients are out, when the counts are final and no message has moved yet. */
+function fullQueues({ options, target, comparison }: Judged): readonly RunFinding[] {
+  // What a closed target has may be copies, which an interrupted move has not acknowledged yet.
+  const there = new Map((target.isClosed ? [] : target.queues).map((queue) => [queue.name, queue]));
+  const full = comparison.queues.filter((queue) => {
+    const { policy: _, ...definition } = queue.definition;
+    const policy = policyDefinitionOf(definition, comparison.policiesAfter, target.version);
+    const { maxLength, maxBytes, overflow } = lengthLimitsOf(definition, policy, target.version);
+    const both = [queue, there.get(queue.name) ?? []].flat();
+    const messages = both.reduce((sum, { counts }) => sum + (counts?.messages ?? 0), 0);
+    const bytes = both.reduce((sum, one) => sum + (bytesIn(one) ?? 0), 0);
+    // A quorum queue refuses messages only once it is past its limit.
+    const fitting = queue.type === 'quorum' ? messages - 1 : messages;
+    return overflow === 'reject-publish' && (fitting > maxLength || bytes * fitting > maxBytes * messages);
+  });
+  return about(
+    levelOfMove(options),
+    full,
+    `with their unacknowledged messages, these reject-publish queues exceed their length limit, so ${options.to} would refuse the rest`,
+    `Stop their publishers until the consumers have shortened them. If a policy sets the limit, you can raise it on ${options.from} instead.`,
+  );
+}
+
 function routing({ options, source, target, comparison }: Judged): readonly RunFinding[] {
   const { from, to, vhost } = options;
   const known = new Set(source.queues.map(({ name }) => name));
   const lasting = target.queues.filter((queue) => isCopied(queue) && !queue.definition.auto_delete);
   const names = new Set<unknown>(lasting.map(({ name }) => name));
-  const stale = lacking(source.bindings, target.bindings).filter(
+  const stale = comparison.staleBindings.filter(
     (one) => !isOwnObject('bindings', one) && (one.destination_type !== 'queue' || names.has(one.destination)),
   );
   return [

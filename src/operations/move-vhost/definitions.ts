@@ -3,6 +3,7 @@
 import { type LimitValues, listUserLimits, listVhostLimits } from '../../api/limits.js';
 import { hasReadOnlyOperatorPolicies } from '../../api/overview.js';
 import {
+  listAllPermissions,
   listVhostPermissions,
   listVhostTopicPermissions,
   type Permission,
@@ -18,6 +19,7 @@ import { isRelayUser } from '../../definitions/own-objects.js';
 import { readVhostPolicies, type VhostPolicies } from '../../queues/rules/policy.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import type { MoveRecord } from './record.js';
 
 export interface Definitions extends VhostPolicies {
   readonly version: string;
@@ -35,17 +37,35 @@ export interface Definitions extends VhostPolicies {
   readonly bindings: readonly Binding[];
   /** Only a provider may change the operator policies. */
   readonly isHosted: boolean;
+  /** The users with permissions in other virtual hosts. */
+  readonly usersElsewhere?: ReadonlySet<string | undefined>;
+  /** A move has closed the virtual host. `limits` has the `max-connections` that it had before. */
+  readonly isClosed?: boolean;
+  /** Only on the way back: the fingerprints of the settings that this side had handed over. */
+  readonly handedOver?: ReadonlySet<string> | undefined;
+}
+
+/** Adds what the record of a side says. `peers` are the members of the other cluster. */
+export function withRecord(read: Definitions, record: MoveRecord | undefined, peers: readonly string[]): Definitions {
+  if (record?.closed === undefined) return read;
+  const { maxConnections } = record.closed;
+  const { 'max-connections': _, ...others } = read.limits;
+  const limits = maxConnections === undefined ? others : { ...others, 'max-connections': maxConnections };
+  const left = record.earlier ?? record;
+  const isBack = left.role === 'source' && left.opened && left.peers.some((one) => peers.includes(one));
+  return { ...read, limits, isClosed: true, handedOver: isBack ? new Set(left.handedOver) : undefined };
 }
 
 /** Throws API errors. */
 export async function readDefinitions(cluster: Cluster, name: string, withSizes = false): Promise<Definitions> {
   const { api } = cluster;
   const { rabbitmq: version } = await cluster.version();
-  const [vhosts, users, userLimits, isHosted] = await Promise.all([
+  const [vhosts, users, userLimits, isHosted, everywhere] = await Promise.all([
     listVhosts(api),
     listUsers(api),
     hasFeature(version, 'user_limits') ? listUserLimits(api) : [],
     hasReadOnlyOperatorPolicies(api),
+    listAllPermissions(api),
   ]);
   const vhost = vhosts.find((one) => one.name === name);
   const [limits, permissions = [], topicPermissions = [], exchanges = [], queues, bindings = [], policies] = vhost
@@ -64,6 +84,7 @@ export async function readDefinitions(cluster: Cluster, name: string, withSizes 
     vhost,
     isHosted,
     users,
+    usersElsewhere: new Set(everywhere.filter((row) => row.vhost !== name).map(({ user }) => user)),
     userLimits: new Map(userLimits.map(({ user, value }) => [user, value])),
     limits: { ...limits?.[0]?.value },
     permissions: permissions.filter(({ user }) => !isRelayUser(user)),

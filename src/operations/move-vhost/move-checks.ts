@@ -12,12 +12,12 @@ import { federatedEntrances } from '../../queues/rules/entrance.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn } from '../../queues/rules/room.js';
 import { about, finding } from '../../runs/vhosts/findings.js';
-import { entersWithoutConnection } from '../../runs/vhosts/link-uris.js';
+import { entersWithoutConnection, hostsEntering } from '../../runs/vhosts/link-uris.js';
 import { smallDisks, unfitNodes } from '../../runs/vhosts/node-room.js';
 import { commandInCluster, lines } from '../../text/advice.js';
 import { gainsFeature } from '../../versions/capabilities.js';
 import { isCopied } from './compare.js';
-import { type Judged, levelOfMove, liftedBy } from './definition-checks.js';
+import { type Judged, levelOfMove, liftedBy, withPermission } from './definition-checks.js';
 import type { MoveOptions } from './options.js';
 import type { MoveRecord } from './record.js';
 
@@ -38,6 +38,7 @@ export interface MoveSurvey extends Judged {
   readonly bytes: number | undefined;
   /** Those of the whole source. */
   readonly parameters: readonly Parameter[];
+  readonly theirParameters: readonly Parameter[];
   /** The estimated outage. */
   readonly seconds: number;
 }
@@ -93,40 +94,58 @@ export async function clusterVerdicts(
   ];
 }
 
-/** `earlier` is the record of a move that has closed the target. */
+/** `earlier` is the record of a move that has closed the target. Only the plan has `judged`. */
 export function leftoverVerdicts(
   options: MoveOptions,
   filled: readonly QueueFacts[],
   earlier?: MoveRecord,
+  judged?: Judged,
 ): readonly Verdict[] {
   const { vhost, from, to } = options;
-  const advice =
-    earlier && (earlier.opened || !earlier.ended)
-      ? 'An earlier move has left them, so they are real. Keep them.'
-      : `Only if a rehearsal has left them, purge each queue: ${commandInCluster(to, 'purge_queue', [filled[0]?.name ?? ''], { vhost })}`;
-  const problem = `${to} has messages already, which consumers would get before those of ${from}`;
-  return toVerdicts(
-    'leftovers',
-    liftedBy('queued-messages', about(levelOfMove(options), filled, problem, advice)),
-    'the queues of the target are empty',
-  );
+  const known = judged && new Set(judged.source.queues.map(({ name }) => name));
+  const isKnown = ({ name }: QueueFacts) => known?.has(name) ?? true;
+  const queues = filled.filter((queue) => queue.type !== 'stream' && isKnown(queue));
+  const streams = filled.filter((queue) => queue.type === 'stream' && isKnown(queue));
+  const areReal = earlier && (earlier.opened || !earlier.ended);
+  const advice = (action: string, command: string, [first]: readonly QueueFacts[]) => {
+    if (areReal) return 'An earlier move has left them, so they are real. Keep them.';
+    const words = `Only if a rehearsal has left them, ${action}: ${commandInCluster(to, command, [first?.name ?? ''], { vhost })}`;
+    return judged ? withPermission(judged, words) : words;
+  };
+  const level = levelOfMove(options);
+  const found = [
+    ...about(
+      level,
+      queues,
+      `${to} has messages already, which consumers would get before those of ${from}`,
+      advice('purge each queue', 'purge_queue', queues),
+    ),
+    // A cluster keeps its streams when the virtual host leaves it.
+    ...about(
+      earlier?.opened ? 'warning' : level,
+      streams,
+      `these streams on ${to} have messages already, which consumers would read after the move`,
+      advice('delete each stream, and the move declares it again', 'delete_queue', streams),
+    ),
+    ...about(
+      level,
+      filled.filter((queue) => queue.type !== 'stream' && !isKnown(queue)),
+      `${to} has messages in queues that ${from} does not have`,
+      `If they belong to another application, keep them. The move and an abort leave them on ${to}, but the move disconnects that application until it ends.`,
+    ),
+  ];
+  return toVerdicts('leftovers', liftedBy('queued-messages', found), 'the queues of the target are empty');
 }
 
 export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {
-  const { options, ours, target } = survey;
-  const lasting = target.queues.filter((queue) => queue.type !== 'stream' && isCopied(queue));
+  const { options, ours, theirs, target } = survey;
+  const filled = target.queues.filter((queue) => isCopied(queue) && queue.counts?.messages);
   // A run that has lost its lock has left these.
   const isContinued = ours.record?.counted !== undefined;
   return [
-    ...(isContinued
-      ? []
-      : leftoverVerdicts(
-          options,
-          lasting.filter(({ counts }) => counts?.messages),
-          survey.theirs.record,
-        )),
+    ...(isContinued ? [] : leftoverVerdicts(options, filled, theirs.record, survey)),
     ...toVerdicts('messages', risks(survey), 'the outage costs no message'),
-    ...toVerdicts('left-behind', leftBehind(survey), 'nothing stays behind'),
+    ...toVerdicts('left-behind', [...leftBehind(survey), ...outsideLinks(survey)], 'nothing stays behind'),
   ];
 }
 
@@ -195,10 +214,11 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
       `RabbitMQ ${target.version} gives these quorum queues a delivery limit of 20`,
       `To keep their messages, set the policy key delivery-limit or dead-letter-exchange in ${vhost}.`,
     ),
-    ...finding(
-      gains('message_limit_of_16_mib'),
+    ...about(
       'warning',
-      `by default ${to} refuses messages above 16 MiB, and ${from} only above 128 MiB. Such a message pauses the move`,
+      gains('message_limit_of_16_mib') ? where((queue) => (bytesIn(queue) ?? Number.POSITIVE_INFINITY) > 2 ** 24) : [],
+      `by default ${to} refuses messages above 16 MiB, and ${from} only above 128 MiB. Such a message pauses the move, and could be in`,
+      `If your messages can be that large, raise max_message_size on ${to} before the move.`,
     ),
     ...federatedEntrances(
       comparison.policiesAfter.policies,
@@ -260,6 +280,49 @@ function leftBehind({ options, source, parameters }: MoveSurvey): readonly RunFi
       parameters.filter((one) => entersWithoutConnection(one, vhost)),
       'no limit keeps out shovels with the protocol local',
       'Delete them for the move.',
+    ),
+  ];
+}
+
+/** A host in a URI can be a load balancer or an alias, so only some prove that a link uses the source. */
+function outsideLinks({ options, ours, parameters, theirParameters, target }: MoveSurvey): readonly RunFinding[] {
+  const { vhost, from, to } = options;
+  const hosts = [new URL(ours.cluster.api.url).hostname, ...ours.members.map((name) => name.replace(/.*@/, ''))];
+  const isLocal = (host: string) => /^(|localhost|127\.0\.0\.1|\[::1\])$/.test(host);
+  const isOurs = (host: string) =>
+    !isLocal(host) && hosts.some((one) => `${host}.`.startsWith(`${one.toLowerCase()}.`));
+  const others = parameters.filter((one) => one.vhost !== vhost);
+  const using = (all: readonly Parameter[], cluster: string, test: (host: string) => boolean) =>
+    all
+      .filter((one) => hostsEntering(one, vhost).some(test))
+      .map((one) => ({ name: `${one.name} in ${one.vhost} on ${cluster}` }));
+  const certain = [
+    ...using(others, from, (host) => isLocal(host) || isOurs(host)),
+    ...using(theirParameters, to, isOurs),
+  ];
+  const named = new Set(certain.map(({ name }) => name));
+  const advice = `Once ${to} serves, declare them again with its address. Until then, a shovel that reads from an exchange misses its messages.`;
+  const known = new Set(linksIn(parameters, vhost).map(({ name }) => name));
+  return [
+    ...liftedBy(
+      'stopped-links',
+      about(
+        levelOfMove(options),
+        certain,
+        `these shovels and upstreams use ${vhost} on ${from} from outside, and stop when it closes`,
+        advice,
+      ),
+    ),
+    ...about(
+      'warning',
+      using(others, from, () => true).filter(({ name }) => !named.has(name)),
+      `these shovels and upstreams use a virtual host ${vhost}, and stop if their host belongs to ${from}`,
+      advice,
+    ),
+    ...about(
+      'warning',
+      target.handedOver ? linksIn(theirParameters, vhost).filter(({ name }) => !known.has(name)) : [],
+      `${to} keeps shovels and upstreams that ${from} does not have, and they start again when it opens`,
     ),
   ];
 }

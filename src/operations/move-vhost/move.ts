@@ -20,10 +20,11 @@ import { faultOf } from './both-sides.js';
 import { compareDefinitions, isMoved } from './compare.js';
 import { copyAccess, copyPolicies, copyQueues, copyRings, copyTopology, copyVhost, refuseBlockers } from './copy.js';
 import { definitionVerdicts } from './definition-checks.js';
-import { type Definitions, readDefinitions } from './definitions.js';
+import { type Definitions, readDefinitions, withRecord } from './definitions.js';
 import { leftoverVerdicts } from './move-checks.js';
 import { type MoveOptions, moveOptionsOf } from './options.js';
 import { moveCommand, type Side } from './side.js';
+import { targetVerdicts } from './target-checks.js';
 import { nextSteps, stayingText } from './texts.js';
 import { countQueues, keepLeases, silenceOf, Transfer } from './transfer.js';
 
@@ -34,6 +35,7 @@ export class Move {
   readonly #isResumed: boolean;
   #broker: Broker;
   #hasOrderedRings = false;
+  #handedOver: readonly string[] = [];
 
   constructor(
     readonly source: Side,
@@ -127,7 +129,7 @@ export class Move {
     source.engine.signal.throwIfAborted();
     outage.end();
     noteStop(source.engine);
-    await source.save({ opened: true });
+    await source.save({ opened: true, handedOver: this.#handedOver });
   }
 
   async #prepareTarget(): Promise<void> {
@@ -138,7 +140,8 @@ export class Move {
   }
 
   #read(): Promise<[Definitions, Definitions]> {
-    const read = ({ cluster, vhost }: Side) => readDefinitions(cluster, vhost);
+    const read = async ({ cluster, vhost, record }: Side) =>
+      withRecord(await readDefinitions(cluster, vhost), record, record.peers);
     return Promise.all([read(this.source), read(this.target)]);
   }
 
@@ -147,7 +150,8 @@ export class Move {
     const [source, target] = await this.#read();
     const options = this.#options;
     const comparison = compareDefinitions(source, target, this.#broker, areClientsOut);
-    refuseBlockers(this.source, definitionVerdicts({ options, source, target, comparison }));
+    const judged = { options, source, target, comparison };
+    refuseBlockers(this.source, [...definitionVerdicts(judged), ...(await targetVerdicts(this.target.api, judged))]);
     const { missing } = comparison;
     await copyPolicies(this.target, comparison);
     await copyTopology(this.target, missing);
@@ -155,7 +159,8 @@ export class Move {
     if (this.#hasOrderedRings ? missing.bindings.some((one) => rings.has(one.source)) : rings.size > 0)
       await copyRings(this.source, this.target, [...target.bindings, ...missing.bindings], options.definitionsOnly);
     this.#hasOrderedRings = true;
-    await copyAccess(this.target, source, target, comparison);
+    await copyAccess(this.target, source, comparison);
+    this.#handedOver = comparison.handedOver;
     return source;
   }
 

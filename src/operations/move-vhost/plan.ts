@@ -1,6 +1,7 @@
 import { listNodes } from '../../api/nodes.js';
 import { getGlobalParameter, listParameters } from '../../api/parameters.js';
 import { noSuchVhost } from '../../api/refusals.js';
+import { whoAmI } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -25,11 +26,12 @@ import { commandInCluster } from '../../text/advice.js';
 import { clientVerdicts } from './client-checks.js';
 import { compareDefinitions, isMoved } from './compare.js';
 import { definitionVerdicts } from './definition-checks.js';
-import { readDefinitions } from './definitions.js';
+import { readDefinitions, withRecord } from './definitions.js';
 import { clusterVerdicts, linksIn, type MoveSurvey, messageVerdicts, type SideSurvey } from './move-checks.js';
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
 import { isStillClosed, readRecords } from './record.js';
 import { lanes } from './side.js';
+import { targetVerdicts } from './target-checks.js';
 
 /** Reads both clusters, and judges the move. Throws UsageError if they are one, and DataError without the virtual host. */
 export async function planMove(
@@ -46,7 +48,8 @@ export async function planMove(
     throw new UsageError(`${cluster.name} and ${to} are the same cluster`, {
       hint: 'Name the source with -C, and the target with --to. A variable such as RABBITCTL_URL applies to both.',
     });
-  const [source, target] = [ours.definitions, theirs.definitions];
+  const source = withRecord(ours.definitions, ours.record, theirs.members);
+  const target = withRecord(theirs.definitions, theirs.record, ours.members);
   if (source.vhost === undefined) throw noSuchVhost(vhost)();
   const broker = await fetchBroker(other.api, target.version);
   const comparison = compareDefinitions(source, target, broker);
@@ -63,15 +66,16 @@ export async function planMove(
   const linked = new Set(linksIn(theirParameters, vhost).map(({ name }) => name));
   const links =
     joinNames(linksIn(parameters, vhost).flatMap(({ name = '' }) => (linked.has(name) ? [] : name))) || undefined;
-  const survey: MoveSurvey = { parameters, options, source, target, comparison, ours, theirs, moving, bytes, seconds };
+  const judged = { options, source, target, comparison, login: await whoAmI(other.api) };
+  const survey: MoveSurvey = { ...judged, parameters, theirParameters, ours, theirs, moving, bytes, seconds };
   const isRest = ours.record?.opened === true && !definitionsOnly;
   const held = await readBlockingLock(other, clusterLock);
   const verdicts: Verdict[] = [
     ...(held ? [{ check: 'lock', level: 'blocker', problem: `on ${to}, ${lockedBy(held).message}` } as const] : []),
     ...standingVerdicts(survey, isRest),
     ...(await clusterVerdicts(survey, signal)),
-    ...(isRest ? [] : [...definitionVerdicts(survey), ...(await clientVerdicts(survey))]),
-    ...(isRest ? [] : [...(await ringsOf(survey)), ...messageVerdicts(survey)]),
+    ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
+    ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey)), ...messageVerdicts(survey)]),
   ];
   const whole: ClusterState[] = ['copy-definitions', 'lock-out', 'move', 'let-in', 'last-messages'];
   const isDone = messages === 0 && ours.record?.ended === true && theirs.record === undefined;

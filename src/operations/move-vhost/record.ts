@@ -12,6 +12,8 @@ import type { AccessRecord } from '../../runs/vhosts/vhost-run.js';
 export interface MoveRecord extends VhostMove, AccessRecord {
   /** In the source, from before the first message moves: what the queues of the target must get. */
   readonly counted?: readonly ExpectedCount[] | undefined;
+  /** In the source, once the target may serve: the fingerprints of the settings that the target has got. */
+  readonly handedOver?: readonly string[] | undefined;
   readonly hook?: 'begun' | 'done';
   readonly outageSeconds?: number;
   readonly moved?: MovedMessages;

@@ -52,7 +52,7 @@ export class Side extends StateWork implements VhostRun {
     const { access, borrowed = [] } = found ?? {};
     const earlier = closing?.ended ? closing : closing?.earlier;
     const same = closing?.role === identity.role ? closing : undefined;
-    const progress = same?.opened ? { opened: true as const } : { counted: same?.counted };
+    const progress = same?.opened ? { opened: true as const, handedOver: same.handedOver } : { counted: same?.counted };
     const record = { ...identity, ...progress, access, borrowed, closed: closing?.closed, earlier };
     return new Side(engine, position, record, false, rabbitmq, user);
   }

@@ -46,6 +46,19 @@ export function dropsWhileKeptOut({ component, value }: Parameter, vhost: string
     .some((uri) => localVhostOf(String(uri).replace(/\/\/[^/?]*/, '//')) === vhost);
 }
 
+/** Returns the hosts of those URIs of a shovel or upstream that name the virtual host. A URI without a host gives ''. */
+export function hostsEntering({ component = '', value }: Parameter, vhost: string): readonly string[] {
+  if (!/^(shovel|federation-upstream)$/.test(component)) return [];
+  return [...uriKeys, 'uri']
+    .flatMap((key) => asRecord(value)[key])
+    .flatMap((uri) => {
+      const [, host, rest = ''] = /^amqps?:\/\/(?:[^/?]*@)?([^/?]*?)(?::\d+)?([/?].*)?$/.exec(String(uri)) ?? [];
+      // AMQP 1.0 has the virtual host in the query.
+      const named = /[?&]hostname=vhost:([^&]*)/.exec(decoded(rest))?.[1] ?? localVhostOf(`amqp://${rest}`);
+      return host !== undefined && named === vhost ? host.toLowerCase() : [];
+    });
+}
+
 /** Adds the paused login to the URIs of `vhost`, or removes it. */
 export function withPause(uri: unknown, vhost: string, paused: boolean): unknown {
   if (Array.isArray(uri)) return uri.map((one) => withPause(one, vhost, paused));
