@@ -70,6 +70,7 @@ export const sweepFiles = [
   'hosts/move-vhost-guards.test.ts',
   'hosts/move-vhost-old.test.ts',
   'hosts/moved-messages.test.ts',
+  'hosts/named-cluster.test.ts',
   'hosts/plugin-clients.test.ts',
   'hosts/prometheus-alerts.test.ts',
   'hosts/queue-totals.test.ts',

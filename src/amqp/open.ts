@@ -2,11 +2,11 @@ import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
 import { ApiUnavailable } from '../api/errors.js';
-import { getListeners, getOverview, type Listener } from '../api/overview.js';
+import { getListeners, getOverview, hasStatisticsDisabled, type Listener } from '../api/overview.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
 import { hideLogin } from '../text/hide-secrets.js';
-import { isSameCluster } from './same-cluster.js';
+import { isSameCluster, listsConnection } from './same-cluster.js';
 import { AmqpSession, type SessionOptions } from './session.js';
 
 export interface AmqpOptions extends SessionOptions {
@@ -40,7 +40,10 @@ export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<
   let isRight = false;
   try {
     // With forwarded ports, the port that a node reports may lead to another broker.
-    isRight = await isSameCluster(cluster.api, overview, { clusterName: session.clusterName, id }, options.signal);
+    const fits = await isSameCluster(cluster.api, overview, { clusterName: session.clusterName, id }, options.signal);
+    if (fits && cluster.isDetoured && options.url === undefined)
+      await requireProof(cluster, hostAndPort(endpoint), id, options.signal);
+    isRight = fits;
   } finally {
     if (!isRight) await session.close();
   }
@@ -49,6 +52,19 @@ export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<
     `AMQP at ${hostAndPort(endpoint)} belongs to the cluster "${session.clusterName}", but the HTTP API to "${overview.cluster_name}"`,
     { hint: `${addressHint}\nIf both are members of one cluster, give it a name with set_cluster_name.` },
   );
+}
+
+const provenAddresses = new WeakMap<Cluster, Set<string>>();
+
+/** A tunnel forwards only the HTTP port, and the broker at the AMQP port may have an equal name. Throws ConfigError. */
+async function requireProof(cluster: Cluster, address: string, id: string, signal?: AbortSignal): Promise<void> {
+  const proven = provenAddresses.get(cluster) ?? new Set();
+  if (proven.has(address) || (await hasStatisticsDisabled(cluster.api))) return;
+  if (!(await listsConnection(cluster.api, id, signal)))
+    throw new ConfigError(`AMQP at ${address} does not lead to the cluster ${cluster.name}, so nothing was sent`, {
+      hint: `The host is that of ${cluster.api.url}, which comes from the environment.\n${addressHint}`,
+    });
+  provenAddresses.set(cluster, proven.add(address));
 }
 
 /** Connects to the listener that `openAmqp` would use, without a login. Throws like `openAmqp`. */

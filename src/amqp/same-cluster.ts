@@ -27,6 +27,11 @@ export async function isSameCluster(
     if (members?.some(({ name }) => `${name}${domain}` === overAmqp)) return true;
   }
   // A node's name may differ from its machine's, and not every user sees the members. But users see their connections.
+  return listsConnection(api, id, signal);
+}
+
+/** Whether the statistics come to list the connection with this id. Unlike a name, that is proof. */
+export async function listsConnection(api: ManagementApi, id: string, signal?: AbortSignal): Promise<boolean> {
   for (let waited = 0; waited < patience; waited += pause) {
     await systemClock.sleep(pause, signal);
     const connections = await listConnections(api, ['client_properties.rabbitctl_id']);

@@ -57,7 +57,19 @@ export async function connect(
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
     ...(input.flags.debug ? { debug: (line: string) => terminal.note(line) } : {}),
   };
-  return { settings, cluster: openCluster(settings, context, retry) };
+  const { detour } = settings;
+  const route =
+    detour === undefined || command.needs.via === 'local'
+      ? { settings, context }
+      : await (await import('../cluster/named-cluster.js')).guardNamedCluster(
+          settings,
+          detour,
+          context,
+          onlyReads({ command, input }),
+        );
+  // Without the variables, the settings may have more nodes to choose from.
+  requireNode(command, name, input, route.settings);
+  return { settings: route.settings, cluster: openCluster(route.settings, route.context, retry) };
 }
 
 async function describeMachine(longnames: boolean | undefined, env: Environment): Promise<LocalMachine> {

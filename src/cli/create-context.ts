@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
+import type { Settings } from '../config/settings.js';
 import { wantsColour } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
 import { connectOtherCluster } from './connect.js';
@@ -96,7 +97,7 @@ export function createContext(
     },
     note: (line) => terminal.note(line),
     hidesNotes: terminal.hidesNotes,
-    confirm: async (question) => input.flags.yes || terminal.confirm(question),
+    confirm: async (question) => input.flags.yes || terminal.confirm(namingCluster(question, settings)),
     stdin: () => {
       cluster.retry?.commit();
       return terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags));
@@ -107,4 +108,19 @@ export function createContext(
       return shared.secret;
     },
   };
+}
+
+/** Puts the cluster above the last line of a question, where a long list cannot push it off the screen. */
+function namingCluster(question: string, { cluster, entry, nodes, listedNames }: Settings): string {
+  const lines = question.split('\n');
+  const last = lines.pop() ?? '';
+  const node = nodes[0].name.value;
+  // The default entry also lends its settings to a node that it does not list.
+  const isStranger = node !== undefined && !listedNames.includes(node) && cluster.origin.startsWith('default in ');
+  const name = isStranger ? node : cluster.value;
+  const phrases = ['of', 'on', 'from'].flatMap((word) => [...' ,?'].map((end) => ` ${word} ${name}${end}`));
+  if (phrases.some((phrase) => last.includes(phrase))) return question;
+  const origin = cluster.origin.startsWith('environment ') ? ` (${cluster.origin})` : '';
+  const isNode = name === node && name !== entry;
+  return [...lines, `Cluster: ${isNode ? `that of ${name}` : name}${origin}`, last].join('\n');
 }

@@ -75,6 +75,8 @@ export interface Cluster {
   readonly journaledLocks?: ReadonlyMap<string, object> | undefined;
   /** From --amqp-url. No stored plan has it, because whatever answers there gets the password. */
   amqpUrl?: string | undefined;
+  /** True if HTTP goes to an address from the environment, whose other ports may belong to another cluster. */
+  readonly isDetoured?: boolean;
   readonly writeGate?: WriteGate | undefined;
   /** Present with --retry. */
   readonly retry?: Retry | undefined;

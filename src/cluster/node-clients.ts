@@ -9,6 +9,7 @@ import { containerText } from '../ssh/container.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 import { isWindows } from '../system/platform.js';
 import { noteContainer } from '../text/advice.js';
+import { aroundRequests } from './retry.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
 
@@ -17,7 +18,7 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
   const { host, exec, exactOutput } = settings.ssh;
   const needsExactOutput = exactOutput.value === true;
   // After Ctrl-C, one more command must reach the machine, to end the program in the container.
-  const unsignalled = lazyHost(machineName(settings.ssh), undefined, async () => {
+  const unchecked = lazyHost(machineName(settings.ssh), undefined, async () => {
     if (options.openHost) return options.openHost(settings);
     if (host.value === undefined) {
       const { localHost, localWindowsBroker } = await import('../ssh/local.js');
@@ -25,6 +26,13 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
     }
     return (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
   });
+  const unsignalled: Host = {
+    ...unchecked,
+    async run(argv, limits) {
+      await options.beforeProgram?.(settings);
+      return unchecked.run(argv, limits);
+    },
+  };
   const machine = lazyHost(unsignalled.name, options.signal, async () => unsignalled);
   const prefix = exec.value;
   const container = prefix && containerOf(prefix, machine);
@@ -81,7 +89,9 @@ export function createApiFactory(
   return (url) =>
     lazyApi(url, options.signal, async () => {
       const open = options.openApi ?? (await import('../api/client.js')).openApi;
-      return open({ ...(await apiSettingsOf(settings, host, options, access)), url });
+      const api = open({ ...(await apiSettingsOf(settings, host, options, access)), url });
+      const { beforeRequest } = options;
+      return beforeRequest ? aroundRequests(api, (_method, send) => beforeRequest(url).then(send)) : api;
     });
 }
 

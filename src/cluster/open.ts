@@ -28,6 +28,7 @@ class ConfiguredCluster implements Cluster {
   api: ManagementApi;
   readonly retry: Retry | undefined;
   readonly writeGate: WriteGate = {};
+  readonly isDetoured: boolean;
   readonly #settings: Settings;
   readonly #context: ProcessContext;
   readonly #shared: SharedNodeState;
@@ -42,13 +43,14 @@ class ConfiguredCluster implements Cluster {
   constructor(settings: Settings, options: ProcessContext, retry: Retry | undefined) {
     this.retry = retry;
     this.name = settings.cluster.value;
+    this.isDetoured = options.isDetoured === true;
     this.#settings = settings;
     this.#context = options;
     this.#shared = {
       apiOnly: settings.apiOnly.value,
       timeout: settings.timeout.value,
-      passwords: new Passwords(options),
-      tokens: new Tokens(options),
+      passwords: options.credentials?.passwords ?? new Passwords(options),
+      tokens: options.credentials?.tokens ?? new Tokens(options),
       retry,
       writeGate: this.writeGate,
       hasNeighbour: (node) =>

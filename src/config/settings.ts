@@ -7,7 +7,7 @@ import type { ClusterEntry, Config } from './config-file.js';
 import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.js';
 import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
 import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
-import type { PasswordInputs } from './secrets.js';
+import type { PasswordInputs, Passwords, Tokens } from './secrets.js';
 
 export type { LocalMachine } from './addresses.js';
 export type { Environment, SettingsFlags } from './flags-and-env.js';
@@ -41,6 +41,16 @@ export interface Settings {
   readonly forMember: (name: string) => NodeSettings;
   /** Lines for stderr. */
   readonly warnings: readonly string[];
+  /** Set if the user has named a cluster, and the environment has an address that may lead to another one. */
+  readonly detour?: Detour | undefined;
+}
+
+export interface Detour {
+  /** The variables that give an address. */
+  readonly variables: readonly [Setting<string>, ...Setting<string>[]];
+  /** The settings without those addresses. */
+  readonly direct: Settings;
+  readonly entryOrigin: string;
 }
 
 export interface SettingsInput {
@@ -57,8 +67,14 @@ export interface SettingsInput {
  * built-in values. Has no side effects.
  * Throws UsageError (flags), DataError (node name), ConfigError (unknown cluster, invalid variable).
  */
-export function resolveSettings({ flags, env, config, machine, commandTimeout }: SettingsInput): Settings {
-  const outer = [flagLayer(flags), environmentLayer(env)];
+export function resolveSettings(input: SettingsInput): Settings {
+  const variables = environmentLayer(input.env);
+  const settings = resolveWith(input, variables);
+  return { ...settings, detour: findDetour(input, variables, settings) };
+}
+
+function resolveWith({ flags, env, config, machine, commandTimeout }: SettingsInput, variables: Layer): Settings {
+  const outer = [flagLayer(flags), variables];
   const { entry, entryOrigin, node } = chooseTarget(flags, env, config, machine, outer);
   const shared = entry ? [entry.layer, config.defaults] : [config.defaults];
   const general = [...outer, ...shared].map((layer) => layer.general);
@@ -99,7 +115,7 @@ export function resolveSettings({ flags, env, config, machine, commandTimeout }:
     health: { ...config.defaults.health, ...entry?.layer.health },
     config: { value: config.file, origin: configOrigin(flags, env) },
     forMember: (name) => settingsOf({ value: name, origin: 'named by the cluster' }),
-    warnings: [...config.warnings, ...overrideWarnings(entry, flags, outer)],
+    warnings: config.warnings,
   };
 }
 
@@ -139,20 +155,24 @@ function layerForOtherNodes(layer: Layer, machine: LocalMachine): Layer {
   return { ...layer, ssh, api: { ...api, url: { value: template, origin: url.origin } } };
 }
 
-/** Warns if a leftover environment variable redirects `-C prod` to another broker. */
-function overrideWarnings(
-  entry: ClusterEntry | undefined,
-  flags: SettingsFlags,
-  [given, env]: readonly Layer[],
-): string[] {
-  if (entry === undefined || flags.cluster === undefined) return [];
-  const overrides = [
-    given?.api.url === undefined ? env?.api.url : undefined,
-    given?.ssh.host === undefined ? env?.ssh.host : undefined,
-  ];
-  return overrides.flatMap((setting) =>
-    setting ? [`${setting.origin} (${setting.value}) overrides the setting of cluster ${entry.name}`] : [],
-  );
+function findDetour(input: SettingsInput, layer: Layer, settings: Settings): Detour | undefined {
+  const { flags, env, config } = input;
+  const entry = config.clusters.get(settings.entry ?? '');
+  if (entry === undefined || (flags.cluster ?? readVariable(env, 'RABBITCTL_CLUSTER')) === undefined) return undefined;
+  const { url, ...api } = layer.api;
+  const { host, port: _, ...ssh } = layer.ssh;
+  const { value: node = '', origin } = settings.nodes[0].name;
+  const isOtherNode = origin === 'environment RABBITCTL_NODE' && !entry.nodes.includes(node);
+  const [first, ...others] = [
+    flags.url === undefined && url,
+    flags.ssh === undefined && host,
+    isOtherNode && { value: node, origin },
+  ].flatMap((setting) => setting || []);
+  if (first === undefined) return undefined;
+  const directEnv = isOtherNode ? { ...env, RABBITCTL_NODE: undefined } : env;
+  const direct = resolveWith({ ...input, env: directEnv }, { ...layer, api, ssh });
+  // An entry without nodes and addresses describes no cluster, only how to log in.
+  return direct.isLocalByDefault ? undefined : { variables: [first, ...others], direct, entryOrigin: entry.origin };
 }
 
 const hasFixedAddress = ({ api }: Layer): boolean =>
@@ -171,6 +191,14 @@ export interface ProcessContext extends PasswordInputs {
   readonly signal?: AbortSignal | undefined;
   /** Requests and remote commands, redacted: for --debug. */
   readonly debug?: ((line: string) => void) | undefined;
+  /** Shared between clusters, so that the user is asked for a password only once. */
+  readonly credentials?: { readonly passwords: Passwords; readonly tokens: Tokens };
+  /** True if HTTP goes to an address from the environment, and not to one of the named cluster. */
+  readonly isDetoured?: boolean;
+  /** Every HTTP request waits for this, and so does AMQP, which begins with a request. It throws to refuse. */
+  readonly beforeRequest?: (url: string) => Promise<void>;
+  /** The same for every program on a node's machine. */
+  readonly beforeProgram?: (node: NodeSettings) => Promise<void>;
   /** Replaces the API client in tests. */
   readonly openApi?: ((settings: ApiSettings) => ManagementApi) | undefined;
   /** Replaces SSH and local processes in tests. */

@@ -31,6 +31,11 @@ describe('a question', () => {
     expect(ran.stderr).toContain('Add --yes to confirm. Nothing was changed.');
   });
 
+  it('names the cluster, and the variable that chose it', async () => {
+    const ran = await ask([], undefined, { env: { RABBITCTL_URL: 'http://127.0.0.1:1' } });
+    expect(ran.stderr).toContain('Cluster: http://127.0.0.1:1 (environment RABBITCTL_URL)\n  Go on?');
+  });
+
   it('--yes answers it, with or without a terminal', async () => {
     expect(await ask(['--yes'])).toEqual({ code: 0, stdout: 'done\n', stderr: '' });
     expect(await ask(['--yes'], undefined, { terminal: true })).toMatchObject({ code: 0, stdout: 'done\n' });

@@ -46,7 +46,7 @@ export async function planMove(
   const [ours, theirs] = await Promise.all([surveySide(cluster, from, vhost), surveySide(other, to, vhost)]);
   if (ours.fingerprint === theirs.fingerprint)
     throw new UsageError(`${cluster.name} and ${to} are the same cluster`, {
-      hint: 'Name the source with -C, and the target with --to. A variable such as RABBITCTL_URL applies to both.',
+      hint: 'Name the source with -C, and the target with --to.',
     });
   const source = withRecord(ours.definitions, ours.record, theirs.members);
   const target = withRecord(theirs.definitions, theirs.record, ours.members);

@@ -108,12 +108,13 @@ describe('settings refuse', () => {
     });
   }
 
-  it('a variable that overrules -C only with a warning', async () => {
-    const env = { RABBITCTL_URL: 'http://dev:15672' };
-    const warning = 'environment RABBITCTL_URL (http://dev:15672) overrides the setting of cluster prod';
-    expect((await resolved({ file, env, flags: { cluster: 'prod' } })).warnings).toEqual([warning]);
-    expect((await resolved({ file, env, flags: { cluster: 'prod', url: 'http://x:1' } })).warnings).toEqual([]);
-    expect((await resolved({ file, env })).warnings).toEqual([]);
+  it('notes each variable that may lead a named cluster elsewhere', async () => {
+    const env = { RABBITCTL_URL: 'http://dev:15672', RABBITCTL_SSH: 'dev', RABBITCTL_NODE: 'rabbit@dev' };
+    const variables = async (flags: object) =>
+      (await resolved({ file, env, flags })).detour?.variables.map(({ value }) => value);
+    expect(await variables({ cluster: 'prod' })).toEqual(Object.values(env));
+    expect(await variables({ cluster: 'prod', url: 'http://x:1', node: 'rabbit@x' })).toEqual(['dev']);
+    expect(await variables({})).toBeUndefined();
   });
 
   it('never shows a password of a URL', async () => {
