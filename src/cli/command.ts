@@ -47,6 +47,8 @@ export interface CommandSpec {
   readonly inEveryTool: boolean;
   /** The command targets `this.node`, with no failover. */
   readonly target?: 'node';
+  /** If the user names no node, `run` chooses a member, except under a node tool's name. `unless` names an option. */
+  readonly choosesNode?: { readonly unless: string };
   /** `run` waits for the target, so it starts even if a silent node is known only by its URL. */
   readonly awaitsTarget?: boolean;
   /** Takes --all-nodes, --nodes and --parallel: `run` is called once for each of those members. */

@@ -117,15 +117,22 @@ export const requiresNodeName = ({ target, allNodes, tool, modifiesNode }: Comma
  * more members than the config file lists, and a load balancer's address can be any of them. Read-only commands use the
  * first node, or all with --all-nodes.
  */
-function requireNode(command: CommandClass, name: string, { flags }: ParsedInput, settings: Settings): void {
-  if (!requiresNodeName(command) || onManyNodes(command, flags) || settings.nodeGiven) return;
-  const names = settings.nodes.flatMap((node) => node.name.value ?? []);
-  const { host } = settings.nodes[0].ssh;
-  const machineNamed = ['flag --ssh', 'environment RABBITCTL_SSH'].includes(host.origin);
-  if (names.length < 2 && (host.value === undefined || machineNamed)) return;
+function requireNode(command: CommandClass, name: string, { args, flags }: ParsedInput, settings: Settings): void {
+  if (!requiresNodeName(command) || onManyNodes(command, flags) || !leavesNodeOpen(settings)) return;
+  if (command.choosesNode !== undefined && !flags[command.choosesNode.unless] && invokedTool() === undefined) return;
+  const named = command.choosesNode === undefined ? [] : Object.values(args);
+  const names = settings.nodes.flatMap((node) => node.name.value ?? []).filter((node) => !named.includes(node));
   throw new UsageError(`${name} acts on one node, but no node was specified`, {
     hint: names.length === 0 ? 'Select one with -n.' : `Select one with -n: ${names.join(', ')}.`,
   });
+}
+
+/** True if the settings select a cluster, but none of its nodes. */
+export function leavesNodeOpen({ nodeGiven, nodes }: Settings): boolean {
+  if (nodeGiven) return false;
+  const { host } = nodes[0].ssh;
+  const machineNamed = ['flag --ssh', 'environment RABBITCTL_SSH'].includes(host.origin);
+  return nodes.filter(({ name }) => name.value !== undefined).length > 1 || (host.value !== undefined && !machineNamed);
 }
 
 /**

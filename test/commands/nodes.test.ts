@@ -4,7 +4,6 @@ import awaitStartup from '../../src/commands/await_startup.js';
 import checkAlarms from '../../src/commands/check_alarms.js';
 import clusterStatus from '../../src/commands/cluster_status.js';
 import forceReset from '../../src/commands/force_reset.js';
-import forgetClusterNode from '../../src/commands/forget_cluster_node.js';
 import logTail from '../../src/commands/log_tail.js';
 import logTailStream from '../../src/commands/log_tail_stream.js';
 import onNode from '../../src/commands/on-node.js';
@@ -24,7 +23,6 @@ it.each([
   ['reset', reset],
   ['log_tail', logTail],
   ['force_reset', forceReset],
-  ['forget_cluster_node', forgetClusterNode],
 ])('%s runs the node tool and sends no HTTP request', async (_, command) => {
   const { seen, passed } = await runCommand(command, { args: { member: 'rabbit@mq2' } });
   expect([seen, passed]).toEqual([[], [undefined]]);
