@@ -66,10 +66,14 @@ function splitOff(rows: readonly ClusterNode[]): readonly string[] | undefined {
 
 /**
  * Returns a sentence for each missing member and one for a partition, each with the command that mends it.
- * `mayStart` is false if a lock keeps `start-node` out.
+ * `cutOff` are the missing members that are known to run. `mayStart` is false if a lock keeps `start-node` out.
  */
 export function describeMemberFaults(
-  { missing, split = [] }: Pick<MemberStates, 'missing' | 'split'>,
+  {
+    missing,
+    split = [],
+    cutOff = [],
+  }: Pick<MemberStates, 'missing' | 'split'> & { readonly cutOff?: readonly string[] },
   mayStart = (_name: string) => true,
 ): string[] {
   const apart = split.filter((name) => !missing.includes(name));
@@ -77,7 +81,11 @@ export function describeMemberFaults(
     mayStart(name)
       ? startAdvice(name, 'If it is down, start it')
       : `If it is down, start it: ${commandToType('repair-node', [name])}`;
-  const lines = missing.map((name) => `${name} is down or cut off. ${start(name)}`);
+  const lines = missing.map((name) =>
+    cutOff.includes(name)
+      ? `${name} runs, but is cut off from other members. Restore the network between them, then check: ${commandToType('health')}`
+      : `${name} is down or cut off. ${start(name)}`,
+  );
   if (apart.length === 0) return lines;
   const remedy =
     apart.length === 1

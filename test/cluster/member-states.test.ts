@@ -38,6 +38,12 @@ it('takes no answer for unknown', async () => {
   expect(await read([up('a')], new TimedOut('late'))).toMatchObject({ alarmed: undefined });
 });
 
+it('advises no start for a missing member that runs', () => {
+  expect(describeMemberFaults({ missing: ['a'], split: [], cutOff: ['a'] })).toEqual([
+    expect.stringMatching(/^a runs, but is cut off.*rabbitctl health$/),
+  ]);
+});
+
 it('advises a start for a missing member, and a repair for one that is split off', () => {
   expect(describeMemberFaults({ missing: ['a'], split: ['a', 'b'] })).toEqual([
     expect.stringMatching(/rabbitctl start-node a$/),

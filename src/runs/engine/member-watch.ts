@@ -1,7 +1,8 @@
 import { TagNeeded } from '../../api/errors.js';
-import type { ManagementApi } from '../../api/management-api.js';
+import { type ManagementApi, path } from '../../api/management-api.js';
 import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.js';
 import { isStoppedByRun, mayStartDuringRun } from '../../cluster/runs/lock-record.js';
+import type { Member } from '../../cluster/runs/member.js';
 import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { asUnknown } from '../../errors.js';
@@ -80,10 +81,25 @@ export class MemberWatch {
     const { missing, split } = view;
     const mayStart = (name: string) => !isOpen || mayStartDuringRun({ kind, ...this.#position }, name);
     const isOwn = (name: string) => isOpen && (isStoppedByRun(this.#position, name) || this.#isLeftToRun(name));
-    const faults = { missing: missing.filter((name) => !isOwn(name)), split };
+    const failed = missing.filter((name) => !isOwn(name));
     // The pause of a whole repeats the hint of its part.
-    const lines = isOpen && this.#ownsAllNodes ? [] : describeMemberFaults(faults, mayStart);
+    const lines =
+      isOpen && this.#ownsAllNodes
+        ? []
+        : describeMemberFaults({ missing: failed, split, cutOff: await this.#answering(failed) }, mayStart);
     return { ...adding(lines), missingMembers: missing, splitMembers: split };
+  }
+
+  /** Returns those of these members that answer over HTTP, and so need no start. */
+  async #answering(names: readonly string[]): Promise<readonly string[]> {
+    const { members, signal } = this.#run;
+    const ask = ({ name, node }: Member) =>
+      node.api.request('GET', path`whoami`, { deadline: deadlines.short, signal }).then(
+        () => name,
+        (error: unknown) => (signal.aborted ? undefined : asUnknown(error)),
+      );
+    const answers = await Promise.all(members.filter(({ name }) => names.includes(name)).map(ask));
+    return names.filter((name) => answers.includes(name));
   }
 
   /** A node that is repaired or removed may be down. Before the first step, so may any node that had its turn. */

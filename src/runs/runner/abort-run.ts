@@ -56,7 +56,8 @@ export async function abortRun(
       } as const;
       const { hint } = await engine.memberWatch.closing(open);
       if (error.accept === undefined) throw Object.assign(error, { hint: hint || undefined });
-      throw new CheckFailed(error.message, { hint, exitCode: error.exitCode, cause: error });
+      const again = `The run is still open. Once the cause is gone, abort it again: ${engine.commands().abort}`;
+      throw new CheckFailed(error.message, { hint: lines(hint, again), exitCode: error.exitCode, cause: error });
     } finally {
       engine.close();
     }
