@@ -28,13 +28,7 @@ import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } fr
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../../runs/membership/agreement.js';
-import {
-  addReplicas,
-  awaitSync,
-  findMissingReplicas,
-  growSteps,
-  type ReplicaFilter,
-} from '../../runs/membership/grow-steps.js';
+import { completeReplicas, growSteps, type ReplicaFilter } from '../../runs/membership/grow-steps.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
 import type { LeaveFacts } from '../../runs/membership/leave-steps.js';
 import { leaveTurn } from '../../runs/membership/leave-turn.js';
@@ -93,11 +87,7 @@ const recheckReplacement: Step<LeaveFacts> = {
     const newNode = engine.plan.nodes.find(({ name }) => name !== member.name);
     if (newNode === undefined) return;
     await context.wait(() => checkNewNodeRunning(engine, context, newNode.name));
-    const newNodeContext = joiningNodeContext(engine, newNode, 'grow');
-    const wanted = replicasToMove(engine);
-    if ((await findMissingReplicas(newNodeContext, wanted)).length === 0) return;
-    await addReplicas(newNodeContext, wanted);
-    await awaitSync(newNodeContext);
+    await completeReplicas(joiningNodeContext(engine, newNode, 'grow'), replicasToMove(engine));
   },
 };
 

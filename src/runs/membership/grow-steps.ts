@@ -16,15 +16,17 @@ import { replacedNode } from '../../cluster/runs/run-options.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { counted } from '../../format/prose.js';
 import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
-import { commandToType } from '../../text/advice.js';
+import { commandToType, lines } from '../../text/advice.js';
 import type { Engine } from '../engine/engine.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
-import type { Poll, PollAnswer } from '../engine/wait-until.js';
+import type { Poll, PollAnswer, Remaining } from '../engine/wait-until.js';
 import { LagTracker } from '../rolling/await-positions.js';
-import { askEveryMember } from './ask-members.js';
+import { askEveryMember, fromCluster } from './ask-members.js';
 import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
+import { cleanUpQueues } from './interrupted-changes.js';
 import type { JoinFacts } from './join-steps.js';
 import { isDeferredUntilForget, needsNodeForMajority, readLiveCopies } from './leave-steps.js';
+import { findGroupsWithout } from './raft-members.js';
 import { leavingNodeContext } from './rollback.js';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
@@ -33,40 +35,76 @@ export type ReplicaFilter = (queue: QueueCopies) => boolean;
 /** The extra steps that give a joining node its replicas. */
 export const growSteps = (wanted: (engine: Engine) => ReplicaFilter): readonly Step<JoinFacts>[] => [
   { state: 'grow', isDone: () => false, perform: (context) => addReplicas(context, wanted(context.engine)) },
-  { state: 'await-sync', isDone: () => false, perform: awaitSync },
+  {
+    state: 'await-sync',
+    isDone: () => false,
+    perform: async (context) => {
+      const { engine } = context;
+      await awaitSync(context);
+      // That wait covers only the replicas that exist. A replacement checks for others before the old node leaves.
+      if (replacedNode(engine.plan.options) === undefined) await completeReplicas(context, wanted(engine));
+    },
+  },
 ];
 
+/** Proves that the node has all its replicas. If some are missing, adds them and waits until they are in sync. */
+export async function completeReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
+  let isComplete = false;
+  await context.wait(async () => {
+    const { missing, recorded } = await readReplicas(context, wanted);
+    isComplete = missing.length === 0 && (await findUnconfirmed(context, recorded)).length === 0;
+    return true;
+  });
+  if (isComplete) return;
+  await addReplicas(context, wanted);
+  await awaitSync(context);
+}
+
 /** Adds replicas to the node until none is missing: a queue may be declared at any time. */
-export async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
+async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise<void> {
   const { engine } = context;
   let lastError = '';
   const hasNewSuccess = successTracker();
   // Streams whose outdated replica was deleted still need a new one; those that cannot grow are skipped.
   const overruled = new Map<string, boolean>();
   await engine.lock.check();
-  const findMissing = () => findMissingReplicas(context, (queue) => overruled.get(queueKey(queue)) ?? wanted(queue));
+  const read = () => readReplicas(context, (queue) => overruled.get(queueKey(queue)) ?? wanted(queue));
   const poll: Poll = async (progressed) => {
-    const missing = await findMissing();
-    if (missing.length === 0) return true;
+    const { missing, recorded } = await read();
+    if (missing.length === 0) return confirmOrCorrect(context, recorded);
     const failures = await changeReplicas(context, 'add', missing);
     if (hasNewSuccess(missing, failures)) progressed();
     lastError = failures[0]?.message ?? lastError;
     const { deleted = [], stuck = [] } = await deleteStaleReplicas(context, failures);
     for (const stream of [...deleted, ...stuck]) overruled.set(queueKey(stream), deleted.includes(stream));
-    const { length: left } = await findMissing();
+    const left = (await read()).missing.length;
     return left === 0 || `${counted(left, 'replica')} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
   // A peer may learn of a new queue a moment later.
   await context.wait(poll, { every: 3000, times: 2 });
 }
 
-/** Returns the wanted queues that lack a replica on the node, according to a peer. Throws API errors. */
-export async function findMissingReplicas(
-  { member, engine }: NodeContext,
-  wanted: ReplicaFilter,
-): Promise<readonly QueueCopies[]> {
-  const copies = await engine.fromPeers(member, listRecordedCopies);
-  return copies.filter((queue) => isReplicated(queue) && wanted(queue) && !queue.members.includes(member.name));
+/** Divides the wanted queues by whether their records list the node, according to a peer. Throws API errors. */
+async function readReplicas(context: NodeContext, wanted: ReplicaFilter) {
+  const copies = (await fromCluster(context, listRecordedCopies)).filter(
+    (queue) => isReplicated(queue) && wanted(queue),
+  );
+  const isRecorded = ({ members }: QueueCopies) => members.includes(context.member.name);
+  return { missing: copies.filter((queue) => !isRecorded(queue)), recorded: copies.filter(isRecorded) };
+}
+
+/** Returns the quorum queues whose own members lack the node. For streams, `awaitSync` asks the coordinator. */
+function findUnconfirmed({ engine, member }: NodeContext, recorded: readonly QueueCopies[]) {
+  const queues = recorded.filter(({ type }) => type === 'quorum');
+  return engine.fromPeers(member, (peer) => findGroupsWithout(member.name, queues, peer.node));
+}
+
+/** Corrects a record that lists a replica wrongly, because the broker would answer an addition with "ok". */
+async function confirmOrCorrect(context: NodeContext, recorded: readonly QueueCopies[]): Promise<PollAnswer> {
+  const unconfirmed = await findUnconfirmed(context, recorded);
+  if (unconfirmed.length === 0) return true;
+  const [obstacle] = (await cleanUpQueues(context, unconfirmed)).values();
+  return obstacle ?? `the members of ${joinNames(unconfirmed.map(queueTitle))} do not include the node yet`;
 }
 
 /** Waits until all replicas on the node are up and have reached the position that their leaders had at the first check. */
@@ -116,13 +154,22 @@ async function checkReplicas(
  * node every 30 s (rabbit_stream_coordinator:maybe_resize_coordinator_cluster/0). Until then, `stream_status` fails
  * on that node too.
  */
-async function describeUnreadableStreams(copies: readonly QueueCopies[], member: Member): Promise<string | undefined> {
+async function describeUnreadableStreams(
+  copies: readonly QueueCopies[],
+  member: Member,
+): Promise<Remaining | undefined> {
   const stream = copies.find(({ type }) => type === 'stream');
   if (stream === undefined) return undefined;
   const args = toolWords('stream_status', [stream.name], { vhost: stream.vhost, formatter: 'json' });
   const { code, stdout } = await member.node.tool('rabbitmq-streams', args, { quiet: true, deadline: 120_000 });
   if (code === 0 && Array.isArray(parseToolJson(stdout))) return undefined;
-  return `the node does not serve streams yet: rabbitmq-streams stream_status failed for ${stream.name} on ${member.name} with code ${code}`;
+  const reason = `the node does not serve streams yet: rabbitmq-streams stream_status failed for ${stream.name} on ${member.name} with code ${code}`;
+  const hint = lines(
+    'A node that has joined with the stream coordinator of an earlier membership never serves streams. In that case, abort this run, then remove the node and add it again:',
+    `  ${commandToType('remove-node', [member.name])}`,
+    `  ${commandToType('add-node', [member.name], { 'with-replicas': true })}`,
+  );
+  return { reason, left: 1, unit: 'coordinator', hint };
 }
 
 /** Names of the classic queues with an unsynchronised mirror on a node (before 4.0). */

@@ -12,10 +12,18 @@ export async function cleanUpInterruptedChanges(
   context: NodeContext,
   failures: readonly { readonly queue: QueueCopies; readonly message: string }[],
 ): Promise<ReadonlyMap<QueueCopies, string>> {
-  const { engine, member } = context;
   const items = failures
     .filter(({ queue, message }) => queue.type === 'quorum' && /\{already_started,|\bnot_member\b/.test(message))
     .map(({ queue }) => queue);
+  return cleanUpQueues(context, items);
+}
+
+/** Like `cleanUpInterruptedChanges`, for quorum queues that are known to need it. */
+export async function cleanUpQueues(
+  context: NodeContext,
+  items: readonly QueueCopies[],
+): Promise<ReadonlyMap<QueueCopies, string>> {
+  const { engine, member } = context;
   const obstacles = new Map<QueueCopies, string>();
   if (items.length === 0) return obstacles;
   // A change that is still in progress causes the same refusal.

@@ -21,6 +21,7 @@ import { isMachineFailure } from '../nodes/unreachable.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { awaitSeenByAll } from './agreement.js';
 import { askEveryMember, fromCluster, type Membership, readMembership } from './ask-members.js';
+import { deleteOldCoordinator, hasCoordinator } from './old-coordinator.js';
 
 /** A joining node's progress, as the members see it. */
 export type JoinFacts = Membership;
@@ -69,10 +70,12 @@ const reset: Step<JoinFacts> = {
 /** Stops the application and deletes the data, which the caller has checked. Throws Paused if the node is a member. */
 export async function resetNode(context: NodeContext): Promise<void> {
   const { member, engine } = context;
+  const flags = await fromCluster(context, (peer) => listFeatureFlags(peer.node.api));
+  const keepsCoordinator = hasKhepri({ flags }) && (await hasCoordinator(context));
   await runStepTool(context, member, 'rabbitmqctl', 'stop_app');
   await assertNoMember(context);
-  const flags = await fromCluster(context, (peer) => listFeatureFlags(peer.node.api));
   await engine.lock.check();
+  if (keepsCoordinator) await deleteOldCoordinator(context);
   // With Khepri, join_cluster resets the node.
   if (!hasKhepri({ flags })) await runStepTool(context, member, 'rabbitmqctl', 'reset');
 }

@@ -1,4 +1,5 @@
 import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
+import type { StateName } from '../../cluster/runs/state-name.js';
 import { TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { commandToType, lines } from '../../text/advice.js';
@@ -13,7 +14,11 @@ const removal = script('runs/membership/scripts/leave-coordinator.erl').replace(
  * Removes a former member from the stream coordinator. After a reset, RabbitMQ does that up to 30 s later. If another
  * node fails before then, the coordinator can lose its majority. Throws Paused.
  */
-export async function leaveCoordinator(context: NodeContext, report: (reason: string) => void): Promise<void> {
+export async function leaveCoordinator(
+  context: NodeContext,
+  report: (reason: string) => void,
+  state: StateName = 'verify',
+): Promise<void> {
   const { engine, member, peers } = context;
   const expression = `Gone = ${atomOf(member.name)}, ${removal}`;
   const poll = async (): Promise<true | string> => {
@@ -31,7 +36,7 @@ export async function leaveCoordinator(context: NodeContext, report: (reason: st
     const { kind, overrides } = engine.plan.options;
     if (kind === 'repair-node' || overrides.includes('unavailable-queues'))
       return context.warn(`${error.message}. ${hint}`);
-    throw new Paused('verify', error.message, { node: member.name, hint, cause: error });
+    throw new Paused(state, error.message, { node: member.name, hint, cause: error });
   }
 }
 

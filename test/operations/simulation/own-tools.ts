@@ -18,6 +18,7 @@ export function runOwnTool(
   if (membershipCommands.has(words.find((word) => commands.has(word)) ?? '')) {
     return changeMembership(world, node, words);
   }
+  if (words.some((word) => word.includes('ensure_ra_system_started'))) return ownCoordinator(world, node, words);
   if (words.some((word) => word.includes('rabbit_ra_systems:ensure_stopped'))) return { stdout: 'false\n' };
   if (!serves(node)) {
     const diagnostics = "  * epmd reports: node 'rabbit' not running at all";
@@ -42,12 +43,14 @@ export function runOwnTool(
       if (words.some((word) => word.includes('quorum_relaxed_checks'))) machineOf(node).relaxedBroker = node.broker;
       if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node);
       if (words.some((word) => word.includes('rabbit_amqqueue:delete('))) return deleteQueues(world, words.join(' '));
+      if (words.some((word) => word.includes('repair_amqqueue_nodes, [Vhost'))) return repairRecords(world);
       if (words.some((word) => word.includes('calls_made'))) return makeCalls(world, words.join(' '));
       if (words.some((word) => word.includes('{Coordinator, Gone}')) && node.mishaps.has('coordinator-fails'))
         return { code: 70, stderr: 'Error:\n{timeout, leader}' };
       if (words.some((word) => word.includes('replicas_compared'))) return { stdout: laggingReplicas(world, node) };
       if (words.some((word) => word.includes('names.dets'))) return { stdout: 'true\n' };
       if (words.some((word) => word.includes('[Members, Online]'))) return { stdout: replicaAnswers(world) };
+      if (words.some((word) => word.includes('RaftMembers'))) return { stdout: raftAnswers(world) };
       if (words.some((word) => word.includes('mqtt_retained_'))) return { stdout: `${node.retained}\n` };
       return { stdout: `${node.leaderless ?? 0}\n` };
     case 'export_definitions':
@@ -99,6 +102,35 @@ function replicaAnswers(world: World): string {
     return `queue ${btoa(`/\0${name}`)} [${members}] [${online}]\n`;
   });
   return `${lines.join('')}queues_asked\n`;
+}
+
+function raftAnswers(world: World): string {
+  const lines = world.queues
+    .filter(({ leader }) => leader !== '')
+    .map(({ name, members, onlyRecorded }) => {
+      const group = members.filter((member) => member !== onlyRecorded);
+      return `queue ${btoa(`/\0${name}`)} ${group.join(' ')}\n`;
+    });
+  return `${lines.join('')}queues_asked\n`;
+}
+
+function ownCoordinator(world: World, node: SimulatedNode, words: readonly string[]): Partial<Output> {
+  if (!words.some((word) => word.includes('force_delete_server')))
+    return { stdout: `${node.mishaps.has('old-coordinator')}\n` };
+  if (!world.nonMembers.has(node.name)) world.violated(`${node.name} is a member, and loses its coordinator`);
+  node.mishaps.delete('old-coordinator');
+  return { stdout: 'ok\n' };
+}
+
+/** The record follows the Raft group. */
+function repairRecords(world: World): Partial<Output> {
+  const wrong = world.queues.filter(({ onlyRecorded }) => onlyRecorded !== undefined);
+  for (const queue of wrong) {
+    queue.members = queue.members.filter((member) => member !== queue.onlyRecorded);
+    queue.onlyRecorded = undefined;
+  }
+  world.changed();
+  return { stdout: 'outcome ok\n'.repeat(wrong.length) };
 }
 
 function laggingReplicas(world: World, node: SimulatedNode): string {

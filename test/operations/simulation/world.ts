@@ -130,6 +130,7 @@ export type Mishap =
   | 'stage-fails'
   | 'hook-fails'
   | 'coordinator-fails'
+  | 'old-coordinator'
   | 'join-fails'
   | 'join-is-cut';
 
@@ -142,6 +143,8 @@ export interface SimulatedQueue {
   readonly arguments?: Readonly<Record<string, unknown>>;
   /** For a classic queue with manually synchronised mirrors: the members that are in sync. */
   synchronised?: readonly string[];
+  /** For a quorum queue: one of `members` that its Raft group lacks. */
+  onlyRecorded?: string | undefined;
   isBeingFilled?: boolean;
   /** For a stream: it receives messages, so a replica that is down lags. */
   isInUse?: boolean;

@@ -15,9 +15,12 @@ const onNodes = (line: (scene: Scene) => string | Promise<string>): Omit<Operati
   prepare: (scene) => scene.fillOrders('quorum').then(() => line(scene)),
   expectDone: async (scene) => {
     const members = (await scene.nodes()).map(({ name }) => name).toSorted();
+    // Not the statistics: they can show the members that a former leader knew last.
+    const group = `{ok, Members, _} = ra:members({'${scene.vhost}_orders', node()}), io:format("~p~n", [Members]).`;
     const hasReplicas = async () => {
-      const queue = await scene.ask<{ members: string[] }>('GET', `queues/${scene.vhost}/orders`);
-      assert.deepEqual(queue.members.toSorted(), members);
+      const { stdout } = await scene.witness.ctl('eval', group);
+      assert.deepEqual(stdout.match(/rabbit@\w+/g)?.toSorted(), members);
+      assert.deepEqual((await scene.queue('orders'))?.members?.toSorted(), members);
       return true;
     };
     await until('a replica on each member', hasReplicas, { seconds: 20 });

@@ -53,7 +53,14 @@ export interface Row {
   readonly ending: 'resume' | 'abort';
 }
 
-/** The rows that the operations list, and those of the seed. */
+/** Rows that are always played, although the seed may still draw others for their moments. */
+const fixed = [
+  'add-node join partition leader 4.3',
+  'replace-node join partition leader 4.3',
+  'change-quorum let-in partition leader ignore abort',
+];
+
+/** The rows that the operations list, the fixed ones, and those of the seed. */
 export function allRows(): readonly Row[] {
   const moments = [...operations].flatMap(([name, operation]) =>
     Object.entries({ ...operation.risky, ...operation.others }).map(([moment, targets]) => ({
@@ -79,7 +86,7 @@ export function allRows(): readonly Row[] {
     const fault = pick([cut, cut, `alarm ${victim}`, `alarm ${victim}`, `kill ${victim}`, `partition ${victim}`]);
     return `${start} ${fault} ${pick(Object.keys(clusters))}${pick(['', '', ' abort'])}`;
   });
-  return [...new Set([...listed, ...drawn])].map(rowNamed);
+  return [...new Set([...listed, ...fixed, ...drawn])].map(rowNamed);
 }
 
 export function rowNamed(name: string): Row {
