@@ -1,6 +1,6 @@
 /**
  * Maps another tool's syntax to the rabbitctl command and its leading arguments: `list queues` (rabbitmqadmin v1),
- * `queues list` (v2), `cluster NODE` (rabbitmqctl up to 2.8). Returns undefined if nothing matches.
+ * `queues list` (v2), `cluster NODE` (rabbitmqctl up to 2.8), `get pods` (kubectl). Returns undefined if nothing matches.
  */
 export function translateSynonym(typed: readonly string[], names: readonly string[]): string | undefined {
   const [first = '', second = ''] = typed.map((word) => word.toLowerCase().replaceAll('-', '_'));
@@ -27,7 +27,7 @@ function splits(word: string): readonly (readonly [string, string])[] {
 function findByVerbAndNoun(verb = '', noun = '', names: readonly string[]): string | undefined {
   if (noun === '' || !Object.hasOwn(verbs, verb)) return undefined;
   const candidates = (verbs[verb] ?? []).flatMap((synonym) => nounForms(noun).map((form) => `${synonym}_${form}`));
-  return candidates.find((name) => names.includes(name));
+  return candidates.flatMap((name) => [name, name.replaceAll('_', '-')]).find((name) => names.includes(name));
 }
 
 /** Returns the noun with its singular and plural: `policy`, `policies`. */
@@ -43,6 +43,11 @@ const verbs: Readonly<Record<string, readonly string[]>> = {
   ls: ['list'],
   show: ['list'],
   get: ['get', 'list'],
+  describe: ['describe', 'list'],
+  inspect: ['describe', 'list'],
+  view: ['describe', 'list'],
+  edit: ['update', 'change', 'set'],
+  patch: ['update', 'change', 'set'],
   declare: ['declare', 'set', 'add'],
   create: ['add', 'declare', 'set'],
   add: ['add', 'set', 'declare'],
@@ -62,12 +67,51 @@ const verbs: Readonly<Record<string, readonly string[]>> = {
   import: ['import'],
   enable: ['enable'],
   restart: ['restart'],
+  start: ['start'],
   status: ['cluster'],
   health_check: ['check', 'check_if'],
 };
 
+/** The habits of kubectl, gh and systemctl, by the command that does the same here. */
+const habits: Readonly<Record<string, string>> = {
+  'describe-queue': 'describe, inspect',
+  list_nodes: 'get pods, get pod, get po, get no, list_units, ps',
+  list_queues: 'get all, ls',
+  list_vhosts: 'get namespaces, get ns',
+  list_clusters: 'config get_contexts, config current_context, context list, context ls',
+  'use-cluster': 'use, use_context, config use_context, context use, auth switch',
+  connect: 'login, auth login, config set_cluster, config set_context, config set_credentials',
+  settings: 'config view, config list, auth status, whoami',
+  cluster_status: 'cluster_info, info',
+  status: 'show, describe node, describe pod',
+  log_tail: 'logs, log, tail, journal',
+  consume_event_stream: 'events, get events',
+  import_definitions: 'apply',
+  'diff-definitions': 'diff',
+  'drain-node': 'cordon',
+  revive: 'uncordon',
+  'restart-node': 'restart, try_restart',
+  'rolling-restart': 'rollout, restart cluster, reload, reload_or_restart',
+  'rolling-restart status': 'rollout status',
+  'start-node': 'start',
+  'add-node': 'scale',
+  is_running: 'is_active',
+  health: 'is_failed, is_system_running',
+};
+
+/** What else the user may have meant by a guess. */
+export const relatedCommands: ReadonlyMap<string, readonly [command: string, effect: string]> = new Map([
+  ['restart-node', ['rolling-restart', 'restarts all nodes, one at a time']],
+  ['start-node', ['start-cluster', 'starts all nodes']],
+  ['add-node', ['remove-node', 'makes the cluster smaller']],
+  ['log_tail', ['log_tail_stream', 'follows the log']],
+]);
+
 /** Commands that differ in more than word order. Sources: the help of rabbitmqadmin 3.x and rabbitmqadmin-ng. */
 const phrases: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    Object.entries(habits).flatMap(([command, typed]) => typed.split(', ').map((words) => [words, command])),
+  ),
   cluster: 'join_cluster',
   force_cluster: 'join_cluster',
   leave_cluster: 'remove-node',
@@ -89,8 +133,9 @@ const phrases: Readonly<Record<string, string>> = {
   'delete stream': 'delete_queue',
   'streams delete': 'delete_queue',
   'streams list': 'list_queues name type messages',
-  'streams show': 'list_queues',
-  'queues show': 'list_queues',
+  'streams show': 'describe-queue',
+  'queues show': 'describe-queue',
+  'show queue': 'describe-queue',
   'queues delete_multiple': 'delete_queue --pattern',
   'queues rebalance': 'rebalance',
   'vhosts delete_multiple': 'delete_vhost --pattern',
@@ -116,8 +161,6 @@ const phrases: Readonly<Record<string, string>> = {
   get: 'get_messages',
   publish: 'publish_message',
   'health_check cluster_wide_alarms': 'check_alarms',
-  'list nodes': 'cluster_status',
-  'nodes list': 'cluster_status',
   'show overview': 'cluster_status',
   'show churn': 'health',
   'show endpoint': 'settings',

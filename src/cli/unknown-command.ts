@@ -2,7 +2,7 @@ import { UsageError } from '../errors.js';
 import { commandToType, connectHelp } from '../text/advice.js';
 import { editDistance, nearest } from '../text/nearest.js';
 import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.js';
-import { translateSynonym } from './command-synonyms.js';
+import { relatedCommands, translateSynonym } from './command-synonyms.js';
 import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js';
 import { globalFlags } from './flags/global.js';
 import type { Flag } from './flags/input.js';
@@ -20,12 +20,12 @@ export function unknownCommand(
   table: CommandTable,
   nodeNamed = false,
 ): UsageError {
-  if (asksToConnect(name, table)) {
+  const second = splitCommandLine(argv, table).name;
+  const phrase = translateSynonym(second === undefined ? [name] : [name, second], table.names);
+  if (phrase === undefined && asksToConnect(name, table)) {
     const hint = `The login comes from options, variables or a config file. See: ${connectHelp}`;
     return notFound(name, undefined, hint + pluginHint(name, argv, table, nodeNamed));
   }
-  const second = splitCommandLine(argv, table).name;
-  const phrase = translateSynonym(second === undefined ? [name] : [name, second], table.names);
   const isPhrase = phrase !== undefined && translateSynonym([name], table.names) !== phrase;
   const otherToolCommand = table.elsewhere?.(name);
   // `list queues` does not mean `rabbitmq-plugins list`.
@@ -48,8 +48,13 @@ export function unknownCommand(
     typed,
     suggestion,
     listCommandsHint(name, argv, table),
-    keyValueHint(argv, suggestion) + pluginHint(name, argv, table, nodeNamed),
+    relatedHint(synonym, table) + keyValueHint(argv, suggestion) + pluginHint(name, argv, table, nodeNamed),
   );
+}
+
+function relatedHint(synonym: string | undefined, { names }: CommandTable): string {
+  const [command = '', effect] = relatedCommands.get(synonym ?? '') ?? [];
+  return names.includes(command) ? ` '${command}' ${effect}.` : '';
 }
 
 const asksToConnect = (name: string, { tool }: CommandTable): boolean =>

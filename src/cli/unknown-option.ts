@@ -18,7 +18,7 @@ export function unknownOption(words: readonly string[], before: number, table: C
   if (typed === undefined || words[before - 1]?.includes('=')) return undefined;
   // A single letter may be a command's own switch, so report it only if a valid command follows.
   if (typed.length === 1 && !beginsWithCommand(words.slice(before + 1), table)) return undefined;
-  const foreignHint = foreignOptionHints.get(typed);
+  const foreignHint = hintWithoutCommand(typed);
   const closest = globalValueOptionNames().find(
     (name) => name.length > 4 && name !== typed && editDistance(name, typed) <= 2,
   );
@@ -34,8 +34,7 @@ export function unknownGlobalOption(argv: readonly string[]): UsageError | undef
   const typed = unknown === undefined ? undefined : optionName(unknown);
   if (typed === undefined) return undefined;
   const suggestion = typed === 'v' ? 'version' : nearest(typed, ['version', ...Object.keys(globalFlags)]);
-  const hint =
-    foreignOptionHints.get(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
+  const hint = hintWithoutCommand(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(
     `no command was specified, and ${unknown?.replace(/=.*/s, '')} is not a global option`,
     hint === undefined ? {} : { hint },
@@ -50,17 +49,54 @@ export function invalidOptions(command: CommandClass, name: string, unknown: rea
   );
   const typed = optionName(String(unknown[0])) ?? '';
   // rabbitmqadmin's --type is --queue-type here.
-  const suggestion = Object.keys(command.flags).find((own) => own.endsWith(`-${typed}`)) ?? nearest(typed, known);
+  const habit = sameOptions.get(typed)?.find((own) => known.includes(own));
+  const suggestion =
+    habit ?? Object.keys(command.flags).find((own) => own.endsWith(`-${typed}`)) ?? nearest(typed, known);
   // A password that begins with a dash looks like an option: it must not be shown.
   const shown = unknown
     .filter((word) => !takesSecret(command) || foreignOptionHints.has(optionName(word) ?? ''))
     .map((word) => word.replace(/=.*/s, ''));
   const guess =
-    foreignOptionHints.get(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
+    hintOfCommand(command, name, typed) ??
+    foreignOptionHints.get(typed) ??
+    (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(`invalid options for this command${shown.length === 0 ? '' : `: ${shown.join(', ')}`}`, {
     hint: guess === undefined ? usage : `${guess}\n${usage}`,
   });
 }
+
+/** For an option whose meaning depends on the command. */
+function hintOfCommand({ args }: CommandClass, name: string, typed: string): string | undefined {
+  if (name === 'log_tail' && ['f', 'follow'].includes(typed))
+    return `${commandToType('log_tail_stream')} follows the log.`;
+  const takesFile = 'file' in args || 'first' in args;
+  return takesFile && ['f', 'filename'].includes(typed) ? 'Pass the file as an argument after the command.' : undefined;
+}
+
+function hintWithoutCommand(typed: string): string | undefined {
+  const same = sameOptions.get(typed)?.find((own) => Object.hasOwn(globalFlags, own));
+  return foreignOptionHints.get(typed) ?? (same && `Did you mean --${same}?`);
+}
+
+/** The options of kubectl, gh and systemctl, each with those that may mean the same in a command of rabbitctl. */
+const sameOptions: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    A: ['all-vhosts', 'all-nodes'],
+    'all-namespaces': ['all-vhosts'],
+    namespace: ['vhost'],
+    context: ['cluster'],
+    kubeconfig: ['config'],
+    'sort-by': ['sort'],
+    'no-headers': ['no-table-headers'],
+    'no-legend': ['silent'],
+    selector: ['filter', 'pattern'],
+    'field-selector': ['filter'],
+    search: ['filter'],
+    L: ['limit'],
+    tail: ['number'],
+    lines: ['number'],
+  }),
+);
 
 /** Extracts `password` from `--password=secret`; undefined for a non-option. */
 const optionName = (word: string): string | undefined => /^--?([^-=][^=]*)/.exec(word)?.[1];
@@ -80,6 +116,7 @@ const globalValueOptionNames = () =>
     .map(([name]) => name);
 
 const apiHint = '--url http://HOST:15672 sets the Management HTTP API address; --node rabbit@HOST selects the node.';
+const watchHint = `${commandToType('watch')} shows the nodes, queues and clients live.`;
 const userHint = '--username names the user.';
 
 /** Hints for option names from rabbitmqadmin, curl and other tools. */
@@ -97,6 +134,9 @@ const foreignOptionHints: ReadonlyMap<string, string> = new Map(
     V: '-p or --vhost names the virtual host.',
     N: '-n or --node names the node.',
     f: '--formatter sets the output format: table, json, csv …',
+    w: watchHint,
+    watch: watchHint,
+    jq: '-o json prints JSON, which you can pipe to jq.',
     tags: `${commandToType('set_user_tags', ['USER', 'TAG'])} sets a user's tags.`,
     name: 'Pass the name as an argument after the command.',
   }),

@@ -9,6 +9,7 @@ import { changeCommand } from '../operations/change-queue/entry.js';
 import { changeQueueSpec } from '../operations/change-queue/spec.js';
 import { parseNamedAction } from '../runs/options/named-action.js';
 import { checkOptions } from '../runs/options/operation-flags.js';
+import { queueArguments } from '../versions/refusals/accepted-keys.js';
 
 export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   static override readonly section = 'whole_cluster';
@@ -25,7 +26,7 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   };
   static override flags = {
     vhost: option('virtual host; default /', 'p'),
-    ...settingFlags('argument', 'x-max-length'),
+    ...settingFlags('argument', 'x-max-length', [...queueArguments.keys()]),
     'queue-type': rabbitctlOnly(withDefault(oneOf('new type', ['classic', 'quorum'], 'classic'), undefined)),
     pattern: rabbitctlOnly({ ...pattern, description: 'change all queues whose names match this regular expression' }),
     ...runFlags,

@@ -66,6 +66,8 @@ _rabbitctl() {
       *) COMPREPLY[\${#COMPREPLY[@]}]=$candidate ;;
     esac
   done < <("$program" __complete bash "\${COMP_LINE:0:COMP_POINT}" "$COMP_WORDBREAKS" 2>/dev/null </dev/null)
+  # A value follows a key without a space.
+  [[ \${COMPREPLY[0]-} == *[=:] ]] && compopt -o nospace 2>/dev/null
   # bash 3.2 has no compopt and always falls back to files. Returning its status 127 would discard the candidates.
   case $files in
     :directories) compopt +o default -o dirnames 2>/dev/null ;;
@@ -99,7 +101,7 @@ _rabbitctl_register
 # zsh completion for rabbitctl:  source <(rabbitctl completion zsh), or as _rabbitctl in a directory of $fpath
 _rabbitctl() {
   local line files program="\${(Q)words[1]/#\\~\\//$HOME/}"
-  local -a candidates before
+  local -a candidates before suffix
   if [[ \${program:t} == rabbitmq* ]]; then
     [[ \${\${commands[$program]:-$program}:A} == */(rabbitctl|rabbitctl-linux-*|rabbitctl/bin/run.js) ]] || return 1
     _compskip=all
@@ -111,7 +113,9 @@ _rabbitctl() {
       (*) candidates+=("$line") ;;
     esac
   done < <("$program" __complete zsh "=\${(Q)PREFIX}" "\${before[@]}" 2>/dev/null </dev/null)
-  (( $#candidates )) && _describe -t names rabbitctl candidates
+  # A value follows a key without a space.
+  [[ $candidates[1] == *(=|\\\\:) ]] && suffix=(-S '')
+  (( $#candidates )) && _describe -t names rabbitctl candidates "\${suffix[@]}"
   # In --config=FILE, complete only FILE.
   [[ -n $files && $PREFIX == --*=* ]] && compset -P 1 '*='
   case $files in

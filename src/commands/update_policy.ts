@@ -7,6 +7,7 @@ import { changeMatches, type Match, requireNameOrPattern } from '../cli/support/
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { policyKeys } from '../versions/refusals/accepted-keys.js';
 
 export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override readonly section = 'policies';
@@ -18,7 +19,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override args = { name: naming('policy', optional(text('name of the policy'))) };
   static override flags = {
     vhost: option('virtual host; default /', 'p'),
-    ...settingFlags('key', 'max-length'),
+    ...settingFlags('key', 'max-length', [...policyKeys.keys()]),
     priority: rabbitctlOnly(integer('new priority', undefined)),
     operator: rabbitctlOnly(flag('change operator policies; needs the tag administrator')),
     pattern: rabbitctlOnly({ ...pattern, description: 'regular expression for the names of the policies' }),

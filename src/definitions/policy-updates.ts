@@ -9,6 +9,7 @@ import { CheckFailed, DataError, NotFound } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
 import { nearest } from '../text/nearest.js';
+import { nearestPolicyKey, policyKeys } from '../versions/refusals/accepted-keys.js';
 import { findRefusals } from '../versions/refusals/refusals.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';
@@ -66,8 +67,10 @@ export async function planPolicyUpdates(
     selected.map((old) => [old, edited(old, edit)] as const).filter(([old, next]) => differ(old, next)),
   );
   for (const key of edit.unset) {
-    if (selected.length > 0 && !selected.some(({ definition }) => Object.hasOwn(definition, key)))
-      note(visible(`No selected ${nounOf(edit)} has the key ${key}.`));
+    const present = selected.flatMap(({ definition }) => Object.keys(definition));
+    const meant = policyKeys.has(key) ? undefined : nearestPolicyKey(key);
+    if (selected.length > 0 && !present.includes(key))
+      note(visible(`No selected ${nounOf(edit)} has the key ${key}.${meant ? ` Did you mean ${meant}?` : ''}`));
   }
   if (changed.size === 0) {
     if (selected.length > 0) note('Nothing needs to change.');

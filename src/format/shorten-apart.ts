@@ -7,7 +7,7 @@ import { displayWidth, shorten } from './prose.js';
 export function shortenApart(texts: readonly string[], width: number): (text: string) => string {
   const shown = new Map(texts.map((text) => [text, shorten(text, width)]));
   const cutAlike = () => groupsOf(shown).map((group) => group.filter((text) => displayWidth(text) > width));
-  for (const text of cutAlike().flat()) shown.set(text, withEnd(text, width));
+  for (const text of cutAlike().flat()) shown.set(text, shortenMiddle(text, width));
   for (const group of cutAlike()) {
     const start = Math.max(0, sharedLength(group) - Math.floor(width / 3));
     for (const text of group)
@@ -20,14 +20,14 @@ export function shortenApart(texts: readonly string[], width: number): (text: st
   return (text) => shown.get(text) ?? shorten(text, width);
 }
 
-/** Returns the least width at which `shorten` keeps different texts different. */
-export function widthApart(texts: readonly string[]): number {
+/** Returns the least width at which `cut` keeps different texts different. */
+export function widthApart(texts: readonly string[], cut = shorten): number {
   const different = [...new Set(texts)];
   let [low, high] = [1, different.reduce((widest, text) => Math.max(widest, displayWidth(text)), 1)];
   while (low < high) {
     const width = Math.floor((low + high) / 2);
     const seen = new Set<string>();
-    if (different.every((text, index) => seen.add(shorten(text, width)).size > index)) high = width;
+    if (different.every((text, index) => seen.add(cut(text, width)).size > index)) high = width;
     else low = width + 1;
   }
   return high;
@@ -43,10 +43,12 @@ function groupsOf(shown: ReadonlyMap<string, string>): readonly (readonly string
   return [...groups.values()].filter((group) => group.length > 1);
 }
 
-function withEnd(text: string, width: number): string {
+/** `billing.in…ted.retry`. Names that belong together tend to differ at their ends. */
+export function shortenMiddle(text: string, width: number): string {
+  if (displayWidth(text) <= width) return text;
   const start = shorten(text, Math.ceil(width / 2));
   const room = Math.floor(width / 2);
-  const end = [...text].slice(-room);
+  const end = room === 0 ? [] : [...text].slice(-room);
   while (end.length > 0 && displayWidth(end.join('')) > room) end.shift();
   return start + end.join('');
 }

@@ -3,7 +3,7 @@ import { Float, type Term } from './erlang/term.js';
 import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
 import { displayWidth, shorten } from './prose.js';
 import { type Layout, type Row, unknownCell } from './result.js';
-import { widthApart } from './shorten-apart.js';
+import { shortenMiddle, widthApart } from './shorten-apart.js';
 import * as table from './table.js';
 import { isNumber, keysAndValues, tableCell } from './table-cell.js';
 import { visible, visibleJson, visibleLines, visibleText } from './visible.js';
@@ -46,10 +46,11 @@ function formatRows({ columns, view }: Heading, options: FormatOptions): RowForm
 }
 
 interface TerminalColumn {
-  readonly title: string;
+  title: string;
   readonly cells: readonly string[];
   readonly numeric: boolean;
   width: number;
+  cut: typeof shorten;
   /** By the width of a cell's text. */
   readonly margins: Margins[];
 }
@@ -90,35 +91,62 @@ function column(name: string, index: number, rows: readonly Row[], hasHeader: bo
   const cells = values.map((value) => visible(show(value)));
   const title = visible(name);
   const width = Math.max(widestOf(cells), hasHeader ? displayWidth(title) : 0);
-  return { title, cells, numeric, width, margins: [] };
+  return { title, cells, numeric, width, cut: shorten, margins: [] };
 }
 
 const widestOf = (texts: readonly string[]): number =>
   texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), 0);
 
-const [minTextWidth, minTitleWidth] = [8, 12];
+const [minTextWidth, minTitleWidth] = [8, 7];
 
 /**
- * Shrinks the titles of numbers, and then the widest text, until the table fits. Numbers stay whole, and different
- * texts stay different. If the table cannot fit that way, nothing is cut.
+ * Shrinks titles, then other text, and names last, until the table fits. Numbers stay whole, and different texts stay
+ * different. If the table cannot fit that way, nothing is cut.
  */
 function shrinkToFit(columns: readonly TerminalColumn[], width: number, hasHeader: boolean): void {
   let excess = columns.reduce((sum, column) => sum + column.width + gap.length, -gap.length) - width;
   if (excess <= 0) return;
   const titles = hasHeader ? columns.map(({ title }) => title) : [];
-  const limits = columns.map((column) => ({ column, least: leastWidth(column, titles) }));
+  const cutTitle = (title: string, room: number) => shortenTitle(title, room, titles);
+  const names = nameColumns(columns);
+  const limits = columns.map((column) => {
+    const { title, cells, numeric } = column;
+    const [whole, isName] = [widestOf(cells), names.includes(column)];
+    const forMiddle = isName ? widthApart(cells, shortenMiddle) : Number.POSITIVE_INFINITY;
+    const forCells = numeric ? whole : Math.min(whole, Math.max(minTextWidth, Math.min(forMiddle, widthApart(cells))));
+    const forTitle = Math.max(minTitleWidth, ...titles.map((other) => widthApart([title, other], cutTitle)));
+    return { column, whole, isName, forMiddle, least: Math.min(column.width, Math.max(forCells, forTitle)) };
+  });
   if (limits.reduce((spare, { column, least }) => spare + column.width - least, 0) < excess) return;
+  const rank = ({ column, whole, isName }: (typeof limits)[number]) => (column.width > whole ? 0 : isName ? 2 : 1);
   for (; excess > 0; excess--) {
     const next = limits
-      .flatMap(({ column, least }) => (column.width > least ? [column] : []))
-      .reduce((one, other) => ((one.numeric === other.numeric ? one.width >= other.width : one.numeric) ? one : other));
-    next.width--;
+      .filter(({ column, least }) => column.width > least)
+      .reduce((one, other) => ((rank(one) - rank(other) || other.column.width - one.column.width) <= 0 ? one : other));
+    next.column.width--;
+  }
+  for (const { column, forMiddle } of limits) {
+    column.title = cutTitle(column.title, column.width);
+    // Names that differ only in their middle, as those of pods do, lose their ends instead.
+    if (column.width >= forMiddle) column.cut = shortenMiddle;
   }
 }
 
-function leastWidth({ title, cells, numeric, width }: TerminalColumn, titles: readonly string[]): number {
-  const forCells = numeric ? Math.max(minTitleWidth, widestOf(cells)) : Math.max(minTextWidth, widthApart(cells));
-  return Math.min(width, Math.max(forCells, ...titles.map((other) => widthApart([title, other]))));
+/** The columns that say which object a row is about. */
+function nameColumns(columns: readonly TerminalColumn[]): readonly TerminalColumn[] {
+  const texts = columns.filter(({ numeric }) => !numeric);
+  const named = texts.filter(({ title }) => /(^|[_ ])name$|^(queue|stream)$/i.test(title));
+  return named.length > 0 ? named : texts.slice(0, 1);
+}
+
+/** Beside `messages`, `messages_ready` becomes `…ready`. */
+function shortenTitle(title: string, width: number, titles: readonly string[]): string {
+  const [, first, rest] = /^([^_]+)_(.+)$/.exec(title) ?? [];
+  if (displayWidth(title) <= width || first === undefined) return shorten(title, width);
+  const others = titles.filter((other) => other !== title);
+  const sharesStart = others.some((other) => other.split('_')[0] === first);
+  const hasOwnEnd = !others.some((other) => other.endsWith(`_${rest}`));
+  return sharesStart && hasOwnEnd ? shorten(`…${rest}`, width) : shortenMiddle(title, width);
 }
 
 function drawLine(
@@ -128,7 +156,7 @@ function drawLine(
 ): string {
   let line = '';
   for (const column of columns) {
-    const cell = shorten(text(column), column.width);
+    const cell = column.cut(text(column), column.width);
     const [before, after] = marginsOf(column, displayWidth(cell));
     line += `${before}${paint(cell)}${after}`;
   }

@@ -28,6 +28,19 @@ function completionsOf({ code, stdout, stderr }: Ran): readonly string[] {
   return stdout.split('\n').slice(0, -1);
 }
 
+describe('policy keys', () => {
+  it.each([
+    ['rabbitctl update_policy limit --set max-le', ['max-length=', 'max-length-bytes=']],
+    ['rabbitctl update_policy limit --unset mess', ['message-ttl']],
+    ['rabbitctl change-queue orders --set x-mess', ['x-message-ttl=']],
+    [`rabbitctl set_policy limit . '{"mess`, ['{"message-ttl":']],
+    [`rabbitctl set_operator_policy limit . '{"max-length":5, "max-le`, ['{"max-length":5, "max-length-bytes":']],
+    [`rabbitctl set_policy limit . '{"dead-letter-exchange":"mess`, []],
+  ])('%s', async (line, found) => {
+    expect(await bash(line)).toEqual(found);
+  });
+});
+
 describe('commands', () => {
   it('completes by prefix, with descriptions', async () => {
     const found = await fish('rabbitctl list_user');

@@ -150,7 +150,10 @@ describe('update_policy', () => {
 
   it('writes nothing if the policy has the values', async () => {
     const { notes, seen } = await runCommand(updatePolicy, given(limit, { set: [['max-length', 1]], unset: ['ttl'] }));
-    expect([notes, writes(seen)]).toEqual([['No selected policy has the key ttl.', 'Nothing needs to change.'], []]);
+    expect([notes, writes(seen)]).toEqual([
+      ['No selected policy has the key ttl. Did you mean message-ttl?', 'Nothing needs to change.'],
+      [],
+    ]);
   });
 
   it('suggests a similar name', async () => {

@@ -30,7 +30,7 @@ it.each([
   ['x-dead-letter-routing-key=7', '7'],
   ['x-dead-letter-exchange=', ''],
 ])('--set %s has the type that the broker expects', async (word, value) => {
-  const { parse } = settingFlags('argument', 'x-max-length').set as unknown as {
+  const { parse } = settingFlags('argument', 'x-max-length', []).set as unknown as {
     parse: (...input: unknown[]) => unknown;
   };
   expect(await parse(word, {}, { name: 'set' })).toEqual([word.split('=')[0], value]);

@@ -102,16 +102,16 @@ describe('width', () => {
     ],
   );
 
-  test('truncates the widest text with an ellipsis', async () => {
+  test('cuts other text at its end, and then the name in its middle', async () => {
     const lines = (await textOf(long, 'table', { ...people, width: 60 })).trimEnd().split('\n');
     expect(lines.map(displayWidth).every((width) => width <= 60)).toBe(true);
-    expect(lines[1]).toMatch(/^x+… +1,234 {2}y+$|^x+… +1,234 {2}y+…$/);
-    expect(lines[2]).toMatch(/^日+… +5 {2}p$/);
+    expect(lines[1]).toMatch(/^x+…x+ +1,234 {2}y{7}…$/);
+    expect(lines[2]).toMatch(/^日+…日+ +5 {2}p$/);
   });
 
   const alike = ['retry', 'error'].map((end) => `billing.invoice-created.${end}`);
 
-  test('the titles of numbers are cut before names', async () => {
+  test('titles are cut before names', async () => {
     const titles = ['name', 'messages', 'messages_ready', 'messages_unacknowledged', 'consumers'];
     const text = await textOf(
       list(
@@ -121,8 +121,26 @@ describe('width', () => {
       'table',
       people,
     );
-    expect(text).toMatch(/messages_un\w*….*created\.retry.*created\.error/s);
+    expect(text).toMatch(/messages +…ready +…unacknowl\w*.*created\.retry.*created\.error/s);
     expect(Math.max(...text.split('\n').map(displayWidth))).toBe(80);
+  });
+
+  test('the name is cut only when every title and other text is at its shortest', async () => {
+    const titles = ['vhost', 'name', 'messages_ready', 'messages_unacknowledged', 'operator_policy'];
+    const table = list(titles, [['production-europe', 'billing.invoice-created.error', 0, 0, '']]);
+    const at = async (width: number) => (await textOf(table, 'table', { ...people, width })).split('\n').slice(0, 2);
+    expect((await at(75))[1]).toMatch(/^production-europe {2}billing.invoice-created.error/);
+    expect(await at(66)).toEqual([
+      'vhost     name                            …ready  …unack…  ope…icy',
+      'product…  billing.invoice-created.error        0        0',
+    ]);
+    expect((await at(53))[1]).toMatch(/^product… {2}billing…ed.error /);
+  });
+
+  test('names that differ only in their middle lose their ends', async () => {
+    const pods = [0, 1].map((at) => [`rabbit@rabbitmq-server-${at}.rabbitmq-nodes.shop`]);
+    const text = await textOf(list(['name'], pods), 'table', { ...people, width: 26 });
+    expect(text).toBe('name\nrabbit@rabbitmq-server-0.…\nrabbit@rabbitmq-server-1.…\n');
   });
 
   test('at every width, names and titles stay different, and a table either fits or is whole', async () => {
@@ -212,7 +230,7 @@ test.each([0, undefined])('assumes 80 columns if the terminal reports no width: 
   const input = await parseInput(definition, 'list_vhosts', []);
   const plan = await outputPlan(definition, input, outside);
   await plan.print(list(['name'], [['x'.repeat(100)]]), {});
-  expect(out()).toBe(`name\n${'x'.repeat(79)}…\n`);
+  expect(out()).toBe(`name\n${'x'.repeat(39)}…${'x'.repeat(40)}\n`);
 });
 
 test('a proplist is a table of one row, text stays text', async () => {

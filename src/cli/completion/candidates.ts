@@ -54,6 +54,14 @@ export async function findCandidates(
 ): Promise<Candidates> {
   if (source.from === 'nowhere') return noCandidates;
   if (source.from === 'names') return matchPrefix(typed, await namesFor(source.kind, typed, context));
+  if (source.from === 'keys') {
+    const before = /^.*[{,]\s*(?=(?:"[\w-]*)?$)/s.exec(typed)?.[0];
+    const unused = source.keys.filter((key) => before !== undefined && !before.includes(`"${key}"`));
+    return matchPrefix(
+      typed,
+      unused.map((key) => `${before}"${key}":`),
+    );
+  }
   if (source.from === 'directories') return { found: [], files: source.from };
   if (source.from === 'files') {
     // A broken config file must not prevent file completion.

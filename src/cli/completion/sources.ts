@@ -1,5 +1,7 @@
 import type { NameKind } from '../../cluster/live-names.js';
+import { policyKeys } from '../../versions/refusals/accepted-keys.js';
 import type { Argument, Flag } from '../flags/input.js';
+import { policyArguments } from '../flags/topology.js';
 
 /** The source of completions for one position in a command line. */
 export type CompletionSource =
@@ -8,6 +10,8 @@ export type CompletionSource =
   /** `or` also offers names, for an argument that may be a file or a name. */
   | { readonly from: 'files'; readonly or?: 'cluster' }
   | { readonly from: 'directories' }
+  /** The keys of a JSON object that is being typed. */
+  | { readonly from: 'keys'; readonly keys: readonly string[] }
   | { readonly from: 'nowhere' };
 
 const words = (all: string): CompletionSource => ({ from: 'words', words: all.split(' ') });
@@ -36,6 +40,7 @@ export function sourceOfFlag(
 export function sourceOfArgument(name: string, spec: Argument, before: readonly string[]): CompletionSource {
   if (spec.verbatim === true && before.length > 0) return nowhere;
   if (spec.choices !== undefined) return { from: 'words', words: spec.choices };
+  if (spec === policyArguments.definition) return { from: 'keys', keys: [...policyKeys.keys()] };
   return spec.names === undefined ? (argumentSources[name] ?? nowhere) : names(spec.names);
 }
 

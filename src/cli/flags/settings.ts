@@ -3,13 +3,16 @@ import { DataError, UsageError } from '../../errors.js';
 import { parseDuration, parseSize } from '../../text/quantities.js';
 import { jsonText, repeatedOption } from './input.js';
 
-/** `--set` and `--unset`, for the keys of a policy or the arguments of a queue. */
-export const settingFlags = (noun: string, example: string) => ({
-  set: repeatedOption(
-    'KEY=VALUE to add or change; the value is JSON, plain text, or a time or size such as 5m or 2GB',
-    (word, name) => parseSetting(word, name, example),
-  ),
-  unset: repeatedOption(`${noun} to remove`, (word, name) => parseKey(word, name, example)),
+/** `--set` and `--unset`, for the keys of a policy or the arguments of a queue. TAB offers `keys`. */
+export const settingFlags = (noun: string, example: string, keys: readonly string[]) => ({
+  set: {
+    ...repeatedOption(
+      'KEY=VALUE to add or change; the value is JSON, plain text, or a time or size such as 5m or 2GB',
+      (word, name) => parseSetting(word, name, example),
+    ),
+    choices: keys.map((key) => `${key}=`),
+  },
+  unset: { ...repeatedOption(`${noun} to remove`, (word, name) => parseKey(word, name, example)), choices: keys },
 });
 
 function parseSetting(word: string, name: string, example: string): readonly [key: string, value: unknown] {

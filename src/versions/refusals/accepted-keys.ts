@@ -1,6 +1,8 @@
 // The keys and values that the rules of refusals.ts accept. The versions come from the release tags of
 // rabbitmq-server: the policy validators, `declare_args` of rabbit_amqqueue, and the capabilities of each queue type.
 
+import { nearest } from '../../text/nearest.js';
+
 export interface ValueRule {
   readonly accepts: (value: unknown) => boolean;
   /** Completes "must be …". */
@@ -94,6 +96,16 @@ export const policyKeys = table<PolicyKey>({
   'stream-max-segment-size-bytes': { value: from(0), since: '3.9.0', types: stream },
   'target-group-size': { value: from(1), since: '3.13.0', operator: '3.13.0', types: quorum },
 });
+
+/** Also for the spelling of an argument or of code: `x-message-ttl`, `max_length`, `messageTtl`, `ttl`. */
+export function nearestPolicyKey(typed: string): string | undefined {
+  const key = typed
+    .replace(/(?<=[a-z])(?=[A-Z])|[_ .]/g, '-')
+    .toLowerCase()
+    .replace(/^x-/, '');
+  const [only, another] = [...policyKeys.keys()].filter((known) => known.endsWith(`-${key}`));
+  return policyKeys.has(key) ? key : ((another === undefined ? only : undefined) ?? nearest(key, policyKeys.keys()));
+}
 
 /** Versions outside the range do not check the value. Versions before it do not check the queue type either. */
 export interface QueueArgument extends VersionRange {

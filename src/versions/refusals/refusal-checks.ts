@@ -1,9 +1,8 @@
 // The longer checks of the table in refusals.ts.
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
-import { nearest } from '../../text/nearest.js';
 import { hasFeature, isInRange } from '../capabilities.js';
-import { policyKeys, queueArguments, requiredFields, type ValueRule } from './accepted-keys.js';
+import { nearestPolicyKey, policyKeys, queueArguments, requiredFields, type ValueRule } from './accepted-keys.js';
 
 /** The broker that gets the definitions. Only the version is required; other facts make the answer more exact. */
 export interface Broker {
@@ -60,7 +59,7 @@ export function checkPolicyKeys({ definition }: Fields, broker: Broker, kind: st
   return Object.keys(Array.isArray(definition) ? {} : asRecord(definition)).map((key) => {
     const known = policyKeys.get(key);
     if (known === undefined) {
-      const similar = nearest(key, policyKeys.keys());
+      const similar = nearestPolicyKey(key);
       return unlessExtended(broker, `${key} is not a known policy key${similar ? ` (did you mean ${similar}?)` : ''}`);
     }
     if (kind !== 'policies' && known.operator === undefined) return `${key} is not allowed in an operator policy`;
