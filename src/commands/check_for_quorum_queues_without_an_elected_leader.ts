@@ -2,8 +2,9 @@ import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
+import { NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
+import { endangeredQueuesError } from '../status/node-check.js';
 
 export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseCommand<
   typeof CheckForQuorumQueuesWithoutAnElectedLeader
@@ -37,10 +38,10 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
     // Unlike the other checks, this one is also silent with -q.
     const isQuiet = flags.silent || flags.quiet;
     if (!verdict.ok) {
-      const { reason, queues } = verdict.answer;
-      throw new CheckFailed(isQuiet ? '' : String(reason), {
-        node: node.name,
-        details: { message: reason, queues },
+      throw endangeredQueuesError(node, verdict, {
+        effect: 'does not have an elected leader replica or the replica was unresponsive',
+        message: `Node ${node.name} reported quorum queues with a missing (not elected) or unresponsive leader replica`,
+        silent: isQuiet,
       });
     }
     const message = `Node ${node.name} reported all quorum queue as having responsive leader replicas`;

@@ -1,10 +1,9 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
+import { NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
-import { singleNodeExemption } from '../status/node-check.js';
+import { endangeredQueuesError, singleNodeExemption } from '../status/node-check.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
@@ -31,7 +30,7 @@ export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof 
       return value(outputFormat === 'json' ? { result: 'ok' } : 'ok');
     const verdict = await healthCheckIfSupported(node.api, path`health/checks/node-is-mirror-sync-critical`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no mirror check');
-    const { reason, queues } = verdict.answer;
+    const { reason } = verdict.answer;
     if (verdict.ok) {
       const exempt = singleNodeExemption(String(reason ?? ''), node.name);
       if (outputFormat === 'json') return value(exempt ? { result: 'ok', message: exempt.json } : { result: 'ok' });
@@ -39,8 +38,10 @@ export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof 
       const okMessage = `Node ${node.name} reported no classic mirrored queues without a synchronised mirror`;
       return value(exempt?.text ?? okMessage);
     }
-    const lines = (Array.isArray(queues) ? queues : []).map((queue) => String(asRecord(queue).readable_name ?? ''));
-    const message = `Node ${node.name} reported local classic mirrored queues without a synchronised mirror online:\n${lines.join('\n')}`;
-    throw new CheckFailed(flags.silent ? '' : message, { node: node.name, details: { message, queues } });
+    throw endangeredQueuesError(node, verdict, {
+      effect: `would lose its only synchronised replica (master) if node ${node.name} is stopped`,
+      message: `Node ${node.name} reported local classic mirrored queues without online synchronised mirrors`,
+      silent: flags.silent,
+    });
   }
 }

@@ -1,10 +1,9 @@
 import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
+import { NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
-import { type CheckExemption, singleNodeExemption } from '../status/node-check.js';
+import { type CheckExemption, endangeredQueuesError, singleNodeExemption } from '../status/node-check.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof CheckIfNodeIsQuorumCritical> {
@@ -26,7 +25,7 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
     const { node, outputFormat, flags } = this.context;
     const verdict = await healthCheckIfSupported(node.api, path`health/checks/node-is-quorum-critical`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no quorum check');
-    const { reason, queues } = verdict.answer;
+    const { reason } = verdict.answer;
     if (verdict.ok) {
       const message = findExemption(String(reason ?? ''), node.name);
       if (outputFormat === 'json') return value(message ? { result: 'ok', message: message.json } : { result: 'ok' });
@@ -34,14 +33,11 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
       const okMessage = `Node ${node.name} reported no ${queueKinds((await this.version()).rabbitmq)} with minimum quorum`;
       return value(message?.text ?? okMessage);
     }
-    const lines = (Array.isArray(queues) ? queues : [])
-      .map(asRecord)
-      .map(
-        ({ type, readable_name, name, virtual_host }) =>
-          `${String(type ?? 'queue')} queue ${String(readable_name ?? name ?? '')} in vhost ${String(virtual_host ?? '')}`,
-      );
-    const message = `Node ${node.name} reported local queues that would lose their quorum if the node was shut down:\n${lines.join('\n')}`;
-    throw new CheckFailed(flags.silent ? '' : message, { node: node.name, details: { message, queues } });
+    const effect = hasFeature((await this.version()).rabbitmq, 'quorum_check_of_streams')
+      ? `will become unavailable if node ${node.name} stops`
+      : `would lose quorum if node ${node.name} is stopped`;
+    const message = `Node ${node.name} reported local queues with minimum online quorum`;
+    throw endangeredQueuesError(node, verdict, { effect, message, silent: flags.silent });
   }
 }
 

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { checkAlarms, type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
 import type { ManagementApi, Path } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
+import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
 import { CheckFailed, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
@@ -28,6 +29,16 @@ export async function runNodeCheck(
   }
   if (json) return value({ result: 'ok' });
   return silent ? nothing : value(well);
+}
+
+/** The node tool's report of a failed check of queues: a line with the `effect` for each, or in JSON the `message`. */
+export function endangeredQueuesError(
+  node: Node,
+  { answer: { queues } }: HealthCheckResponse,
+  { effect, message, silent }: { readonly effect: string; readonly message: string; readonly silent: boolean },
+): CheckFailed {
+  const lines = (Array.isArray(queues) ? queues : []).map((queue) => `${asRecord(queue).readable_name} ${effect}`);
+  return new CheckFailed(silent ? '' : lines.join('\n') || message, { node: node.name, details: { message, queues } });
 }
 
 /** `seconds` is the timeout; `lacks` completes "HTTP has no …". */

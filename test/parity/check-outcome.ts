@@ -1,9 +1,10 @@
 import { expect } from 'vitest';
 import { compareVersions, seriesOf } from '../../src/versions/capabilities.js';
 import type { Outcome } from './bench.js';
+import { comparable, withoutEscapes } from './compare.js';
 import { type Difference, differences } from './differences.js';
 import { differsByJoinedLists } from './joined-lists.js';
-import type { RecordedRow } from './recorded.js';
+import { commandOf, type RecordedRow } from './recorded.js';
 import type { Row } from './row.js';
 
 export interface Shown {
@@ -29,6 +30,7 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
   // The lines of --debug precede the error.
   const error = ours.answer.stderr.slice(Math.max(0, ours.answer.stderr.search(/^\{/m)));
   if (!asked) expect(keysOfError(error), stderrs).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
+  if (!asked && documented === undefined && isFailedCheck(row)) checkReport(tool.answer.stderr, error);
   if (documented?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
   else if (documented?.effectToo !== true) expect(ours.effect, `what is left behind${stderrs}`).toBe(tool.effect);
   if (documented !== undefined)
@@ -68,6 +70,29 @@ export function checkThroughLink(row: Row, version: string, { tool, ours }: Outc
   if (documented === undefined && keysOfError(theirs).length > 0)
     expect(Object.keys(JSON.parse(here)), stderrs).toEqual(expect.arrayContaining(keysOfError(theirs)));
 }
+
+/** A row in which a check finds what it looks for. */
+export const isFailedCheck = (row: Row): boolean => isCheck(commandOf(row)) && (row.code ?? 0) !== 0;
+
+export const isCheck = (command: string): boolean => /^(check_|has_|node_health_check$)/.test(command);
+
+/** A failed check reports on stderr, and monitors read that: we print each of the tool's lines, or each of its values. */
+function checkReport(theirs: string, ours: string): void {
+  if (keysOfError(theirs).length > 0) {
+    const [wanted, found] = [theirs, ours].map((stdout) =>
+      JSON.parse(comparable({ code: 0, stdout, stderr: '' }, jsonReading).replace('exit 0', '')),
+    );
+    expect(found).toEqual(expect.objectContaining(wanted));
+  } else expect(linesOf(ours)).toEqual(expect.arrayContaining(linesOf(theirs)));
+}
+
+const jsonReading = { argv: ['--formatter', 'json'], unordered: true };
+
+const linesOf = (stderr: string): string[] =>
+  withoutEscapes(stderr)
+    .split('\n')
+    .map((line) => line.replace(/^Error:/, '').trim())
+    .filter((line) => line !== '');
 
 /** Whether rabbitctl refused at a limit that docs/connection-reference.md states for the node tool. */
 function needsLogin({ argv }: Row, stderr: string): boolean {

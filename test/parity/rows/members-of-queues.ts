@@ -67,6 +67,18 @@ const mirrorCritical: readonly Row[] = [
   ...failing(unsynchronised, 'rabbitmq-upgrade', 'await_online_synchronized_mirror', '-t', '1'),
 ].map((row) => ({ ...row, until: '4.0.0' }));
 
+/** A new replica is promoted within moments, so the row makes a settled one report that it is not. */
+const promotable = ctl('eval', "ets:update_element(ra_state, '%2F_raft', [{2, follower}, {3, promotable}]).");
+const unpromoted: readonly Row[] = [[], ['--formatter', 'json']].map((words) => ({
+  argv: ['check_if_new_quorum_queue_replicas_have_finished_initial_sync', ...words],
+  name: `check_if_new_quorum_queue_replicas_have_finished_initial_sync that fails ${words.join(' ')}`.trim(),
+  tool: 'rabbitmq-queues',
+  since: '3.13.0',
+  setup: [ensureJoined, ...queueOf(2), promotable],
+  probes: [remove('queues/%2F/raft')],
+  code: 69,
+}));
+
 const streamOf = (size: number) => ({
   setup: declared('log', 'stream', size),
   probes: [{ ...ctl('eval', 'timer:sleep(2000).') }, get('queues/%2F/log?disable_stats=true&columns=name,members')],
@@ -122,4 +134,5 @@ export const memberOfQueueRows: readonly Row[] = [
     argv: ['check_if_new_quorum_queue_replicas_have_finished_initial_sync'],
     ...{ tool: 'rabbitmq-queues', since: '3.13.0', setup: queueOf(2), code: 0 },
   },
+  ...unpromoted,
 ];

@@ -69,6 +69,16 @@ const application: readonly Row[] = [
     asksTool: true,
   }),
   second({ argv: ['ping'], name: 'rabbitmqctl ping when the application is stopped', asksTool: true }),
+  ...[['check_running'], ['check_running', '--formatter', 'json']].map((argv) =>
+    second({
+      argv,
+      tool: 'rabbitmq-diagnostics',
+      name: `rabbitmq-diagnostics ${argv.join(' ')} when the application is stopped`,
+      setup: [on(2, 'stop_app')],
+      asksTool: true,
+      code: 69,
+    }),
+  ),
   second({
     argv: ['reset'],
     setup: [on(2, 'start_app'), on(2, 'add_vhost', 'gone'), on(2, 'stop_app')],

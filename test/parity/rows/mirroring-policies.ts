@@ -14,6 +14,7 @@ const withPolicies = (tool: NonNullable<Row['tool']>, ...argv: string[]): Row =>
   ),
   probes: [get('policies'), get('operator-policies'), ...Object.keys(definitions).map(remove)],
   unordered: true,
+  ...(argv[0]?.startsWith('check_') && { code: 69 }),
 });
 
 /** The commands that work only on 3.13, where they have something to report. */
