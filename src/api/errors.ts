@@ -1,5 +1,6 @@
 import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { commandToType, lines, usernameOrigin } from '../text/advice.js';
+import { andMore, joinFirst } from '../text/first-few.js';
 
 /**
  * Why an API is unavailable:
@@ -71,6 +72,30 @@ export class AccessRefused extends NotPermitted {
     super(message, facts);
     this.username = facts.username;
   }
+}
+
+/** The error for virtual hosts in which the user has no permissions at all. `username` is undefined with a token. */
+export function closedVhostsError(username: string | undefined, vhosts: readonly string[], lead = ''): AccessRefused {
+  const sorted = vhosts.toSorted();
+  const names = joinFirst(
+    sorted.map((vhost) => JSON.stringify(vhost)),
+    5,
+  );
+  const user = username === undefined ? 'the user of the token' : `user "${username}"`;
+  const message = `${lead}${user} has no permissions in virtual host${vhosts.length === 1 ? '' : 's'} ${names}`;
+  if (username === undefined)
+    return new AccessRefused(message, {
+      username,
+      hint: `The token needs a scope such as rabbitmq.read:${encodeURIComponent(sorted[0] ?? '')}/*`,
+    });
+  const grant = (vhost: string) =>
+    commandToType('set_permissions', [username, '^$', '^$', '^$'], { vhost, username: 'ADMINISTRATOR' });
+  const hint = lines(
+    'An administrator can grant access without any right to configure, write or read:',
+    ...sorted.slice(0, 5).map(grant),
+    ...andMore(vhosts.length - 5),
+  );
+  return new AccessRefused(message, { username, hint });
 }
 
 /** The user lacks the tag that this request needs. Other requests of the same command may need a different tag. */

@@ -123,8 +123,8 @@ function permissionHint(username: string | undefined, vhost: string, rights: rea
   );
   return [
     `user "${username}" needs the permission ${needed.join(' and ')} in virtual host "${vhost}"`,
-    `to list permissions: ${commandToType('list_user_permissions', [username])}`,
-    `to set them: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
+    `to list permissions: ${commandToType('list_user_permissions', [username], { username: 'ADMINISTRATOR' })}`,
+    `to set them: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
   ].join('\n');
 }
 

@@ -5,6 +5,7 @@ import {
   AccessRefused,
   ApiRefused,
   ApiUnavailable,
+  closedVhostsError,
   LoginRefused,
   LoopbackOnly,
   TagNeeded,
@@ -48,6 +49,8 @@ export function explainRefusal(refusal: RefusedRequest): Error {
   if (status === 401) return explainUnauthorized(refusal, reason, answer);
   if (status === 403) return new NotPermitted(`${where} does not allow ${request}: ${reason ?? 'forbidden'}`);
   if (status === 404) {
+    // 4.2.9 and 4.3 report a closed virtual host in these words, and a missing one as "Object Not Found".
+    if (answer?.error === 'not_found' && reason === 'Not Found') return closedVhost(refusal);
     if (isRabbitsNotFound(answer) && !universalPaths.has(refusal.path)) return new NotFound(reason ?? 'Not Found');
     return unavailable(
       'not-management',
@@ -175,6 +178,7 @@ function explainUnauthorized(
   if (answer?.error !== 'not_authorized' && reason !== undefined && !/login failed|localhost/i.test(reason)) {
     const message = `${user} is not allowed to ${request} on ${where}: ${reason}`;
     const tag = requiredTag(request, path, reason);
+    if (tag === undefined && reason.endsWith('access virtual host')) return closedVhost(refusal);
     if (tag === undefined) return accessRefused(message, username);
     const requirement =
       tag === 'policymaker' ? `${tag} and permissions in the virtual host, or the tag administrator` : tag;
@@ -203,6 +207,23 @@ function explainUnauthorized(
     hint: `the user name (--username) or the password is wrong; for their sources: ${connectHelp}`,
   });
 }
+
+function closedVhost({ path, request, where, username }: RefusedRequest): AccessRefused {
+  const vhost = vhostInPath.exec(path)?.[1];
+  return vhost === undefined
+    ? accessRefused(`${where} refused ${request}: the user has no permissions in the virtual host`, username)
+    : closedVhostsError(username, [decodeURIComponent(vhost)]);
+}
+
+/** What precedes the virtual host in a path. The last form is the usual one: `queues/VHOST/NAME`. */
+const beforeVhost = [
+  'queues/quorum(?=/[^/]+/[^/]+/(?:status|replicas))',
+  'stream/(?:consumers|publishers|connections|super-streams)(?!/[^/]+/tracking$)',
+  '(?:parameters|shovels|federation-links)/[^/]+',
+  'health/checks/[^/]+/vhost',
+  '[^/]+',
+];
+const vhostInPath = new RegExp(`^(?:${beforeVhost.join('|')})/([^/]+)`);
 
 const accessRefused = (message: string, username: string | undefined): AccessRefused =>
   new AccessRefused(message, { username, hint: 'over HTTP, the user’s permissions in the virtual host apply' });

@@ -86,7 +86,7 @@ async function vhostExists(api: ManagementApi, name: string, failure: Error): Pr
 
 /**
  * Throws rabbitmqctl's error if the virtual host does not exist. Only administrators may fetch one by name; for other
- * users, checks the list of visible virtual hosts and rethrows NotPermitted if it is not there.
+ * users, throws AccessRefused if it exists but their list of virtual hosts omits it.
  */
 export async function checkVhost(api: ManagementApi, vhost: string): Promise<void> {
   try {
@@ -94,8 +94,13 @@ export async function checkVhost(api: ManagementApi, vhost: string): Promise<voi
   } catch (error) {
     if (!(error instanceof NotPermitted) || error instanceof LoginRefused) throw error;
     const visibleVhosts = await listVhosts(api, ['name']);
-    if (!visibleVhosts.some(({ name }) => name === vhost)) throw error;
+    if (!visibleVhosts.some(({ name }) => name === vhost)) await requireOpenVhost(api, vhost);
   }
+}
+
+/** Throws AccessRefused if the virtual host is closed to the user, and rabbitmqctl's error if it does not exist. */
+export async function requireOpenVhost(api: ManagementApi, vhost: string): Promise<void> {
+  await mapNotFound(api.request('GET', path`policies/${vhost}`, { query: { columns: 'name' } }), noSuchVhost(vhost));
 }
 
 /** Returns undefined if the virtual host has no default. Some versions then send the string "undefined". */

@@ -1,8 +1,8 @@
 import { collectItems } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { toolNotice } from '../cluster/tool-notice.js';
-import { askEachVhost, sharingReads, vhostNames } from '../cluster/vhosts.js';
-import { requireOpenVhost } from '../cluster/visibility.js';
+import { askEachVhost, sharingReads } from '../cluster/vhosts.js';
+import { closedVhostsGap, requireWhole, unlistedVhostsGap, visibleVhosts } from '../cluster/visibility.js';
 import { CheckFailed, Defect, UsageError } from '../errors.js';
 import { Opaque, type Term } from '../format/erlang/term.js';
 import { type List, type ListFormat, readList } from '../format/read-list.js';
@@ -49,16 +49,13 @@ async function overHttp({ context }: CommandInstance, invocation: Invocation): P
     const { columns, rows } = result;
     return { columns, rows: Symbol.asyncIterator in rows ? await collectItems(rows) : [...rows] };
   };
-  const listVhost = async (vhost: string): Promise<List> => {
-    const found = await list({ vhost });
-    if (found.rows.length === 0) await requireOpenVhost(cluster.api, vhost);
-    return found;
-  };
-  const lists = hasGlobal(invocation)
-    ? [['', await list({ global: true })] as const]
-    : await askEachVhost(await vhostNames(cluster.api, note), { parallel: 8, note }, listVhost);
+  if (hasGlobal(invocation)) return joined([['', await list({ global: true })]]);
+  const { api } = cluster;
+  const { names } = await visibleVhosts(api);
+  const { answers, closed } = await askEachVhost(names, { parallel: 8, note }, (vhost) => list({ vhost }));
   for (const line of notes) context.note(line);
-  return joined(lists);
+  const found = answers.filter(([, { rows }]) => rows.length > 0).length;
+  return requireWhole(joined(answers), found, (await unlistedVhostsGap(api)) ?? (await closedVhostsGap(api, closed)));
 }
 
 async function byAnyTool(instance: CommandInstance, invocation: Invocation, httpError: unknown): Promise<Rows> {
@@ -91,7 +88,8 @@ async function byTool(instance: CommandInstance, invocation: Invocation, node: N
   if (hasGlobal(invocation)) return joined([['', await list('--global')]]);
   const vhosts = await vhostsByTool(instance, node);
   // Each call starts an Erlang VM on the broker's machine.
-  return joined(await askEachVhost(vhosts, { parallel: 2, note }, (vhost) => list(`--vhost=${vhost}`)));
+  const { answers } = await askEachVhost(vhosts, { parallel: 2, note }, (vhost) => list(`--vhost=${vhost}`));
+  return joined(answers);
 }
 
 /** Throws CheckFailed if the node tool fails, and the errors of `throwIfNodeDown`. */

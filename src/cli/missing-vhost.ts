@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util';
-import { requireOpenVhost, visibleVhosts } from '../cluster/visibility.js';
+import { visibleVhosts } from '../cluster/visibility.js';
 import { CliError, Interrupted } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
@@ -26,7 +26,7 @@ export async function warnIfVhostMissing(
     const { names, onlyFor } = tool
       ? { names: await vhostsByTool(instance, tool.node) }
       : await visibleVhosts(cluster.api);
-    if (names.includes(vhost)) return tool ? undefined : await requireOpenVhost(cluster.api, vhost);
+    if (names.includes(vhost)) return;
     const doubt = onlyFor === undefined ? '' : `, or user "${onlyFor}" has no access to it`;
     const meant = nearest(vhost, names);
     const next = meant === undefined ? `To list them: ${commandToType('list_vhosts')}` : `Did you mean "${meant}"?`;

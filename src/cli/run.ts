@@ -30,6 +30,8 @@ export class Run {
   #rowsPrinted = false;
   /** Also true for rows that are not streamed, or that --filter removes. */
   #hasRows = false;
+  /** The refusal that ends the command after the part of the answer that the user may see. */
+  #gap: CliError | undefined;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -59,6 +61,7 @@ export class Run {
     if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
     const run = () => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
     const code = await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
+    if (this.#gap !== undefined) throw this.#gap;
     if (input.flags['dry-run']) terminal.note('--dry-run: nothing was changed.');
     if (code === 0 && !this.#hasRows && !terminal.hidesNotes && listsOneVhost(this.#invocation)) {
       const { warnIfVhostMissing } = await import('./missing-vhost.js');
@@ -148,7 +151,11 @@ export class Run {
     const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
     const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      const result = await resultOf(instance, this.#invocation);
+      const result = await resultOf(instance, this.#invocation).catch((error: unknown) => {
+        if (!(error instanceof CliError) || !('partial' in error)) throw error;
+        this.#gap = error;
+        return error.partial as Result;
+      });
       this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
       const tracked = notifyOnRows(result, () => {
         this.#hasRows = true;

@@ -1,49 +1,38 @@
-import { AccessRefused, TagNeeded } from '../api/errors.js';
+import { AccessRefused } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { noSuchVhost } from '../api/refusals.js';
-import { getVhost, listVhosts, putVhost, type VhostDefinition } from '../api/vhosts.js';
+import { getVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
 import { mapSideBySide } from '../async/side-by-side.js';
 import { CliError } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Cluster } from './cluster.js';
-import { warnIfFiltered } from './visibility.js';
 
 type Note = (line: string) => void;
 
-/** Returns the names of the virtual hosts, with a note if the user cannot see them all. */
-export async function vhostNames(api: ManagementApi, note: Note): Promise<readonly string[]> {
-  return (await warnIfFiltered(api, note, listVhosts(api, ['name']))).flatMap(({ name }) => name ?? []);
-}
-
 /**
- * Asks about each virtual host, `parallel` at a time, and returns the answers sorted by its name. Skips with a note
- * those that have been deleted meanwhile or are closed to the user. Throws other errors, and a refusal by all.
+ * Asks about each virtual host, `parallel` at a time, and returns the answers sorted by its name, and the virtual hosts
+ * that are `closed` to the user. Skips with a note those that have been deleted meanwhile. Throws other errors.
  */
 export async function askEachVhost<T>(
   vhosts: readonly string[],
   { parallel, note }: { readonly parallel: number; readonly note: Note },
   ask: (vhost: string) => Promise<T>,
-): Promise<readonly (readonly [vhost: string, answer: T])[]> {
+): Promise<{ answers: readonly (readonly [vhost: string, answer: T])[]; closed: readonly string[] }> {
   const answers: (readonly [string, T])[] = [];
-  const skipped: (readonly [string, CliError])[] = [];
+  const closed: string[] = [];
   const askOne = async (vhost: string) => {
     try {
       answers.push([vhost, await ask(vhost)]);
     } catch (error) {
-      if (!concernsOnly(vhost, error)) throw error;
-      skipped.push([vhost, error]);
+      if (error instanceof AccessRefused) closed.push(vhost);
+      else if (error instanceof CliError && error.message === noSuchVhost(vhost)().message)
+        note(`Virtual host "${vhost}" is not listed: ${error.message}`);
+      else throw error;
     }
   };
   await mapSideBySide(vhosts, askOne, parallel);
-  if (answers.length === 0 && skipped[0] !== undefined) throw skipped[0][1];
-  for (const [vhost, { message }] of skipped) note(`Virtual host "${vhost}" is not listed: ${message}`);
-  return answers.toSorted(([one], [other]) => (one < other ? -1 : 1));
+  return { answers: answers.toSorted(([one], [other]) => (one < other ? -1 : 1)), closed };
 }
-
-const concernsOnly = (vhost: string, error: unknown): error is CliError =>
-  error instanceof AccessRefused ||
-  error instanceof TagNeeded ||
-  (error instanceof CliError && error.message === noSuchVhost(vhost)().message);
 
 /** Returns a view of the cluster that sends equal reads only once: the user, the nodes, the list of all parameters. */
 export function sharingReads(cluster: Cluster): Cluster {

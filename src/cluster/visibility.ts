@@ -1,10 +1,13 @@
-import { AccessRefused } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
+import { closedVhostsError, TagNeeded } from '../api/errors.js';
+import { type ManagementApi, path } from '../api/management-api.js';
+import { listUserPermissions } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
-import { getExchange } from '../api/topology.js';
+import { streamItems } from '../api/shapes.js';
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import { listVhosts } from '../api/vhosts.js';
+import { collectItems, type Items } from '../async/items.js';
 import { NotPermitted } from '../errors.js';
+import type { Result } from '../format/result.js';
 import { commandToType } from '../text/advice.js';
 
 /**
@@ -14,15 +17,111 @@ import { commandToType } from '../text/advice.js';
 export const canSeeAllObjects = ({ tags }: CurrentUser): boolean =>
   tags.some((tag) => tag === 'administrator' || tag === 'monitoring');
 
-/** Awaits a cluster-wide list and warns on stderr if HTTP filters it for this user. rabbitmqctl would list everything. */
-export async function warnIfFiltered<T>(
+/**
+ * Awaits a list that HTTP limits to the user's own objects, and warns on stderr if it does. rabbitmqctl would list
+ * everything. Throws TagNeeded if the user sees nothing, which must not pass for "there is nothing".
+ */
+export async function warnIfFiltered<Item>(
   api: ManagementApi,
-  note: (line: string) => void,
-  list: Promise<T>,
-): Promise<T> {
+  note: Note,
+  list: Promise<readonly Item[]>,
+): Promise<readonly Item[]> {
   const [items, user] = await Promise.all([list, getCurrentUser(api)]);
-  if (!canSeeAllObjects(user)) note(`user "${user.name}" sees only its own objects; the tag monitoring shows all`);
+  if (!canSeeAllObjects(user)) reportFilter(user, items.length, note);
   return items;
+}
+
+/** As `warnIfFiltered`, for a list that arrives in batches. */
+export async function warnIfItemsFiltered<Item>(
+  api: ManagementApi,
+  note: Note,
+  list: Promise<Items<Item>>,
+): Promise<Items<Item>> {
+  const [items, user] = await Promise.all([list, getCurrentUser(api)]);
+  if (canSeeAllObjects(user)) return items;
+  const own = await collectItems(items);
+  reportFilter(user, own.length, note);
+  return (async function* () {
+    yield own;
+  })();
+}
+
+type Note = (line: string) => void;
+
+function reportFilter({ name }: CurrentUser, seen: number, note: Note): void {
+  const filter = `user "${name}" sees only its own objects`;
+  if (seen === 0)
+    throw new TagNeeded(`${filter} and has none, so it cannot tell whether there are others`, {
+      tag: 'monitoring',
+      username: name,
+    });
+  note(`${filter}; the tag monitoring shows all`);
+}
+
+/**
+ * Returns the answer about all virtual hosts, or throws `gap` if a part of it is hidden. If something was `found`, the
+ * error has the result as `partial`, which is printed before it.
+ */
+export function requireWhole<Answer extends Result>(
+  result: Answer,
+  found: number,
+  gap: NotPermitted | undefined,
+): Answer {
+  if (gap === undefined) return result;
+  throw found === 0 ? gap : Object.assign(gap, { partial: result });
+}
+
+/** The error for a user who cannot list all virtual hosts. */
+export async function unlistedVhostsGap(api: ManagementApi): Promise<NotPermitted | undefined> {
+  const user = await getCurrentUser(api);
+  if (canSeeAllObjects(user)) return undefined;
+  const message = `the answer may be incomplete: user "${user.name}" sees only the virtual hosts in which it has permissions`;
+  return new TagNeeded(message, { tag: 'monitoring', username: user.name });
+}
+
+/** The error for a user from whom the queues and policies of some virtual hosts are hidden, or may be. */
+export async function hiddenVhostsGap(api: ManagementApi): Promise<NotPermitted | undefined> {
+  return (await unlistedVhostsGap(api)) ?? closedVhostsGap(api, await hiddenVhosts(api));
+}
+
+export async function closedVhostsGap(
+  api: ManagementApi,
+  vhosts: readonly string[],
+): Promise<NotPermitted | undefined> {
+  if (vhosts.length === 0) return undefined;
+  return closedVhostsError((await getCurrentUser(api)).name, vhosts, 'the answer is incomplete: ');
+}
+
+/**
+ * Returns the virtual hosts whose queues and policies the server silently omits from this user's lists. Needs the tag
+ * monitoring, which shows the names of all virtual hosts. Throws API errors.
+ */
+export async function hiddenVhosts(api: ManagementApi): Promise<readonly string[]> {
+  if ((await getCurrentUser(api)).tags.includes('administrator')) return [];
+  const hidden = new Set((await listVhosts(api, ['name'])).flatMap(({ name }) => name ?? []));
+  // Only administrators may list permissions. Every virtual host has exchanges, and their list has the same filter.
+  const query = { columns: 'vhost', disable_stats: true };
+  for await (const exchanges of streamItems<{ readonly vhost: string }>(api, path`exchanges`, query))
+    for (const { vhost } of exchanges) hidden.delete(vhost);
+  return [...hidden];
+}
+
+/**
+ * Returns the virtual hosts that have shovels, but whose shovel states the server omits even for an administrator. Only
+ * the permissions of an internal user can be read.
+ */
+export async function vhostsOfHiddenShovels(api: ManagementApi): Promise<readonly string[]> {
+  const { name, tags } = await getCurrentUser(api);
+  if (!tags.includes('administrator')) return [];
+  const permissions = listUserPermissions(api, name);
+  if (!(await isFound(permissions))) return [];
+  const open = new Set((await permissions).map(({ vhost }) => vhost));
+  const hidden = new Set<string>();
+  for await (const shovels of streamItems<{ readonly vhost: string }>(api, path`parameters/shovel`, {
+    columns: 'vhost',
+  }))
+    for (const { vhost } of shovels) if (!open.has(vhost)) hidden.add(vhost);
+  return [...hidden];
 }
 
 /** Lists the virtual hosts that HTTP shows. `onlyFor` names the user if others may be hidden from it. */
@@ -32,15 +131,13 @@ export async function visibleVhosts(api: ManagementApi): Promise<{ names: readon
 }
 
 /**
- * Call this before trusting a 404. RabbitMQ also sends it for a wrong path prefix (throws ApiUnavailable), and 4.3 for
- * everything in a virtual host that is closed to the user (throws NotPermitted).
+ * Call this before trusting a 404. RabbitMQ also sends it for a wrong path prefix (throws ApiUnavailable). Throws
+ * NotPermitted if the user's list of virtual hosts cannot confirm that this one is absent.
  */
 export async function requireVisibility(api: ManagementApi, vhost: string | undefined): Promise<void> {
   const user = await getCurrentUser(api);
-  if (vhost === undefined || user.tags.includes('administrator')) return;
-  const isListed = (await listVhosts(api, ['name'])).some(({ name }) => name === vhost);
-  const isCertain = canSeeAllObjects(user) ? !isListed || !(await isHidden(api, vhost)) : isListed;
-  if (isCertain) return;
+  if (vhost === undefined || canSeeAllObjects(user)) return;
+  if ((await listVhosts(api, ['name'])).some(({ name }) => name === vhost)) return;
   throw new NotPermitted(
     `user "${user.name}" has no access to virtual host "${vhost}", so the object may still exist`,
     {
@@ -56,23 +153,5 @@ export async function warnIfClosed(api: ManagementApi, vhost: string, note: (lin
   } catch (error) {
     if (!(error instanceof NotPermitted)) throw error;
     note(error.message);
-  }
-}
-
-/** Call this before trusting an empty list of a listed virtual host. Throws AccessRefused if its objects are hidden. */
-export async function requireOpenVhost(api: ManagementApi, vhost: string): Promise<void> {
-  const { name: username, tags } = await getCurrentUser(api);
-  if (tags.includes('monitoring') && !tags.includes('administrator') && (await isHidden(api, vhost)))
-    throw new AccessRefused(`user "${username}" has no permissions in virtual host "${vhost}"`, { username });
-}
-
-/** The tag monitoring lists closed virtual hosts, too. 4.3 answers 404 even for their built-in exchanges. */
-async function isHidden(api: ManagementApi, vhost: string): Promise<boolean> {
-  try {
-    return !(await isFound(getExchange(api, vhost, 'amq.direct')));
-  } catch (error) {
-    // A version that refuses openly hides nothing.
-    if (error instanceof NotPermitted) return false;
-    throw error;
   }
 }

@@ -1,4 +1,5 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { listMirroringPolicies } from '../queues/mirroring.js';
@@ -33,6 +34,8 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCo
         details: { message, policies, operator_policies: operatorPolicies },
       });
     }
+    const gap = await hiddenVhostsGap(this.cluster.api);
+    if (gap !== undefined) throw gap;
     if (outputFormat === 'json') return value({ result: 'ok' });
     return flags.silent ? nothing : value('Cluster reported no policies that enable classic queue mirroring');
   }

@@ -3,6 +3,7 @@ import { path } from '../api/management-api.js';
 import { listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import type { Node } from '../cluster/cluster.js';
+import { unlistedVhostsGap } from '../cluster/visibility.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
@@ -47,6 +48,8 @@ async function downVhosts({ api, name }: Node): Promise<readonly string[]> {
       `${name} reports virtual hosts as down: ${String(verdict.answer.reason ?? 'no names given')}`,
     );
   }
+  const gap = await unlistedVhostsGap(api);
+  if (gap !== undefined) throw gap;
   const vhosts = await listVhosts(api);
   return vhosts.filter((vhost) => vhost.cluster_state?.[name] !== 'running').map((vhost) => vhost.name ?? '');
 }

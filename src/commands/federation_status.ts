@@ -3,6 +3,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
+import { hiddenVhostsGap, requireWhole } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
 import { printErlang } from '../format/erlang/print.js';
@@ -27,9 +28,14 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
   }
 
   async run(): Promise<Result> {
-    const { node, flags, outputFormat, version } = this.context;
+    const { node, flags } = this.context;
     const links = await fallBackIfPluginDisabled('rabbitmq_federation_management', listFederationLinks(node.api));
     const wanted = links.filter((link) => link.node === node.name && (!flags['only-down'] || isDown(link)));
+    return requireWhole(await this.#formatted(wanted), wanted.length, await hiddenVhostsGap(node.api));
+  }
+
+  async #formatted(wanted: readonly FederationLink[]): Promise<Result> {
+    const { flags, outputFormat, version } = this.context;
     // rabbitmqctl uses the Erlang formatter by default here.
     if (outputFormat === 'text' && flags.formatter === undefined) {
       const { erlang } = await version();

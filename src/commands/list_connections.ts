@@ -6,7 +6,7 @@ import { clientRows, namingUnlisted } from '../cli/support/client-rows.js';
 import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../cli/support/columns/clients.js';
 import { requireRates } from '../cli/support/columns/rates.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { warnIfFiltered } from '../cluster/visibility.js';
+import { warnIfFiltered, warnIfItemsFiltered } from '../cluster/visibility.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -44,7 +44,10 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
 
   async run(): Promise<Result> {
     const { cluster, note } = this.context;
-    if (this.flags['group-clients']) return warnIfFiltered(cluster.api, note, clientRows(cluster.api, note));
+    if (this.flags['group-clients']) {
+      const clients = await clientRows(cluster.api, note);
+      return { ...clients, rows: await warnIfFiltered(cluster.api, note, Promise.resolve(clients.rows)) };
+    }
     await requireRates(cluster.api, this.args.columns);
     return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
       const all = namingUnlisted(
@@ -52,7 +55,11 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
         connectionItems(cluster.api, [...new Set([...fields, 'name', 'type', 'protocol'])]),
         note,
       );
-      return warnIfFiltered(cluster.api, note, prefetchFirstBatch(mapBatches(all, (batch) => batch.filter(isAmqp))));
+      return warnIfItemsFiltered(
+        cluster.api,
+        note,
+        prefetchFirstBatch(mapBatches(all, (batch) => batch.filter(isAmqp))),
+      );
     });
   }
 }

@@ -8,7 +8,7 @@ import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { warnIfFiltered } from '../cluster/visibility.js';
+import { warnIfItemsFiltered } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
 
@@ -43,7 +43,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
     const names = Object.keys(allColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, allColumns, names, async (fields) => {
       const { api } = cluster;
-      const listed = await warnIfFiltered(
+      const listed = await warnIfItemsFiltered(
         api,
         note,
         prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, fields)),

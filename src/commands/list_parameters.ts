@@ -1,6 +1,6 @@
 import { printJson } from '../api/json.js';
 import { listParameters } from '../api/parameters.js';
-import { checkVhost } from '../api/vhosts.js';
+import { requireOpenVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
@@ -24,7 +24,7 @@ export default class ListParameters extends ListCommand<typeof ListParameters> {
     const all = await listParameters(cluster.api);
     const parameters = all.filter((parameter) => parameter.vhost === flags.vhost);
     // An empty list may also mean that the virtual host is missing or not visible to the user.
-    if (parameters.length === 0) await checkVhost(cluster.api, flags.vhost);
+    if (parameters.length === 0) await requireOpenVhost(cluster.api, flags.vhost);
     return {
       kind: 'rows',
       columns: ['component', 'name', 'value'],

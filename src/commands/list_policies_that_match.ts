@@ -50,8 +50,7 @@ export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPolici
     const matched = { name, ...(isQueue && { queueType: queue?.type ?? '' }) };
     const all = await unlessNotFound(listPolicies(api, vhost));
     // Like the node tool, this succeeds without the virtual host.
-    if (all === undefined)
-      this.context.note(visible(`Warning: virtual host "${vhost}" does not exist, or is closed to this user.`));
+    if (all === undefined) this.context.note(visible(`Warning: virtual host "${vhost}" does not exist.`));
     const policies = policiesThatMatch(all ?? [], matched, rabbitmq);
     if (isJson) return value({ result: 'ok', policies: policies.map((policy) => policyJson(policy, rabbitmq)) });
     const isTable = ['pretty_table', undefined].includes(flags.formatter);

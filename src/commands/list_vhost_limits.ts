@@ -5,7 +5,7 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { okValue } from '../cli/support/ok-value.js';
-import { warnIfFiltered } from '../cluster/visibility.js';
+import { requireWhole, unlistedVhostsGap } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
@@ -24,14 +24,14 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   }
 
   async run(): Promise<Result> {
-    const { cluster, outputFormat, flags, note } = this.context;
+    const { cluster, outputFormat, flags } = this.context;
     if (!flags.global) await checkVhost(cluster.api, flags.vhost);
-    const request = listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
-    const found = await (flags.global ? warnIfFiltered(cluster.api, note, request) : request);
+    const found = await listVhostLimits(cluster.api, flags.global ? undefined : flags.vhost);
     const limited = found.filter(({ value }) => Object.keys(value ?? {}).length > 0);
     const [only] = limited;
     if (!flags.global && only !== undefined) return okValue({ cluster, outputFormat }, printJson(only.value));
     const rows = limited.map(({ vhost = '', value = {} }) => [vhost, printJson(value)]);
-    return { kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false };
+    const gap = flags.global ? await unlistedVhostsGap(cluster.api) : undefined;
+    return requireWhole({ kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false }, rows.length, gap);
   }
 }

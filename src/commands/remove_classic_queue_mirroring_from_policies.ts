@@ -1,4 +1,5 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { listMirroringPolicies, stopMirroring } from '../queues/mirroring.js';
@@ -29,6 +30,8 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
       if (policies === undefined) return this.nodeTool();
       for (const policy of policies) await stopMirroring(this.context, kind, policy);
     }
+    const gap = await hiddenVhostsGap(this.cluster.api);
+    if (gap !== undefined) throw gap;
     return nothing;
   }
 

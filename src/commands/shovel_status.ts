@@ -2,6 +2,7 @@ import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
+import { closedVhostsGap, hiddenVhostsGap, requireWhole, vhostsOfHiddenShovels } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Properties, Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
@@ -30,11 +31,14 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
     const shovels = hasFeature(rabbitmq, 'shovel_status_of_cluster')
       ? all
       : all.filter((shovel) => shovel.node === node.name);
-    return mapsAsRows(
+    const result = await mapsAsRows(
       shovels.map((shovel) => shovelFields(shovel, rabbitmq)),
       this.context,
       { toolWorks: !hasFeature(rabbitmq, 'shovel_status_of_tool_is_empty') },
     );
+    const { api } = node;
+    const gap = (await hiddenVhostsGap(api)) ?? (await closedVhostsGap(api, await vhostsOfHiddenShovels(api)));
+    return requireWhole(result, shovels.length, gap);
   }
 }
 

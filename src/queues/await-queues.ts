@@ -3,7 +3,6 @@ import { stopwatch } from '../async/clock.js';
 import { poll } from '../async/poll.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
-import { requireOpenVhost } from '../cluster/visibility.js';
 import { CheckFailed, CliError, DataError, TimedOut } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { visible } from '../format/visible.js';
@@ -96,7 +95,7 @@ class QueueObserver {
     const node = empty ? this.#toolNode(signal) : undefined;
     const queues = await mapNotFound(countMessages(api, { vhost, only, node, acceptsLag: empty }), noSuchVhost(vhost));
     const unmet = [...this.#changes(queues), ...queues.flatMap((queue) => this.#obstacle(queue) ?? [])];
-    if (queues.length + unmet.length === 0) unmet.push(await this.#absence());
+    if (queues.length + unmet.length === 0) unmet.push(this.#absence());
     const lagMs = queues.some(({ isLagging }) => isLagging) ? quorumCountLagMs : 0;
     if (wanted === undefined || unmet.length > 0) return { unmet, lagMs };
 
@@ -142,9 +141,8 @@ class QueueObserver {
   }
 
   /** A consumer may yet declare its queue. Otherwise this throws, so that a mistyped name does not pass for empty. */
-  async #absence(): Promise<string> {
+  #absence(): string {
     const { vhost, selection, consumers } = this.wait;
-    await requireOpenVhost(this.cluster.api, vhost);
     const what = typeof selection === 'string' ? shown(selection) : `queue that matches ${selection.source}`;
     const problem = `vhost "${vhost}" has no ${what}`;
     if (consumers) return problem;

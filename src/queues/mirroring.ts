@@ -1,6 +1,5 @@
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import type { Cluster, NodeVersion } from '../cluster/cluster.js';
-import { warnIfFiltered } from '../cluster/visibility.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { commandToType, migrationAdvice } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -9,20 +8,19 @@ import { policyKeys } from '../versions/refusals/accepted-keys.js';
 export interface MirroringContext {
   readonly cluster: Pick<Cluster, 'api'>;
   readonly version: () => Promise<{ readonly rabbitmq: string }>;
-  readonly note: (line: string) => void;
 }
 
 /**
- * Lists the classic mirroring policies of all virtual hosts, like rabbit_mirror_queue_misc. Returns undefined before
+ * Lists the classic mirroring policies of the virtual hosts that the user sees, like rabbit_mirror_queue_misc. Returns undefined before
  * 3.13, whose tools lack the command. Throws CheckFailed since 4.0, whose tools fail.
  */
 export async function listMirroringPolicies(
-  { cluster: { api }, version, note }: MirroringContext,
+  { cluster: { api }, version }: MirroringContext,
   kind: PolicyKind,
 ): Promise<readonly Policy[] | undefined> {
   const { rabbitmq } = await version();
   if (hasFeature(rabbitmq, 'lists_of_mirroring_policies')) {
-    const policies = await warnIfFiltered(api, note, listPolicies(api, undefined, kind));
+    const policies = await listPolicies(api, undefined, kind);
     return policies.filter(({ definition }) => definition?.['ha-mode'] !== undefined);
   }
   if (hasFeature(rabbitmq, 'mirrored_queues')) return undefined;

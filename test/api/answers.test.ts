@@ -74,9 +74,25 @@ describe('answers', () => {
     ] as const) {
       expect((await refused(401, tagless, {}, where)).error.hint).toContain(`needs the tag ${tag}`);
     }
-    const vhost = await refused(401, { error: 'not_authorised', reason: 'User not authorised to access virtual host' });
-    expect(vhost.error).toBeInstanceOf(AccessRefused);
-    expect(vhost.error.hint).toContain('permissions in the virtual host');
+  });
+
+  test.each([
+    path`queues/${'a/b'}`,
+    path`queues/${'a/b'}/quorum/get`,
+    path`queues/quorum/${'a/b'}/q/status`,
+    path`stream/${'a/b'}/s/tracking`,
+    path`stream/consumers/${'a/b'}`,
+    path`health/checks/quorum-queues-without-elected-leaders/vhost/${'a/b'}/pattern/x`,
+  ])('names a closed virtual host and its grant, for 401 and for the 404 of 4.3: %s', async (route) => {
+    for (const [status, error, reason] of [
+      [401, 'not_authorised', 'User not authorised to access virtual host'],
+      [404, 'not_found', 'Not Found'],
+    ] as const) {
+      const refusal = (await refused(status, { error, reason }, {}, route)).error;
+      expect(refusal).toBeInstanceOf(AccessRefused);
+      expect(refusal.message).toContain('has no permissions in virtual host "a/b"');
+      expect(refusal.hint).toContain('set_permissions -p a/b --username ADMINISTRATOR');
+    }
   });
 
   test('explains a 401 for guest', async () => {

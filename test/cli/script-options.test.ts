@@ -21,6 +21,9 @@ async function byTool(says: Parameters<typeof nodeTool>[1], line: string) {
   return { ...(await run(['--config', tool.config, ...line.split(' ')])), calls: tool.calls() };
 }
 
+/** How 4.3 refuses a user who has no permissions in the virtual host. */
+const closed = (response: ServerResponse) => json(response, { error: 'not_found', reason: 'Not Found' }, 404);
+
 const cut = (response: ServerResponse) => response.destroy();
 
 describe('--retry', () => {
@@ -100,17 +103,12 @@ describe('--retry', () => {
 describe('--if-exists', () => {
   it.each([
     ['policymaker', [], 404, 77],
-    ['policymaker', [{ name: 'v' }], {}, 0],
-    ['monitoring', [{ name: 'v' }], 404, 77],
-    ['monitoring', [{ name: 'v' }], {}, 0],
+    ['policymaker', [{ name: 'v' }], 404, 0],
+    ['monitoring', [{ name: 'v' }], closed, 77],
+    ['monitoring', [{ name: 'v' }], 404, 0],
     ['monitoring', [], 404, 0],
-  ])('trusts a 404 only if the user would see the object: %s, %j, %j', async (tag, vhosts, builtIn, code) => {
-    const answers = {
-      'GET whoami': { name: 'ci', tags: [tag] },
-      'GET vhosts': vhosts,
-      'GET exchanges/v/amq.direct': builtIn,
-      'DELETE policies/v/p': 404,
-    };
+  ])('trusts a 404 only if the user would see the object: %s, %j, %j', async (tag, vhosts, refusal, code) => {
+    const answers = { 'GET whoami': { name: 'ci', tags: [tag] }, 'GET vhosts': vhosts, 'DELETE policies/v/p': refusal };
     expect((await overHttp(answers, 'clear_policy p -p v --if-exists')).code).toBe(code);
   });
 
@@ -153,14 +151,17 @@ describe('--all-vhosts', () => {
     });
   });
 
-  it('names a virtual host whose objects are hidden from a monitoring user', async () => {
-    const monitoring = { 'GET whoami': { name: 'ci', tags: ['monitoring'] }, 'GET exchanges/a/amq.direct': {} };
-    expect(
-      await overHttp({ ...answers, ...monitoring, 'GET exchanges/a': [] }, 'list_exchanges --all-vhosts'),
-    ).toMatchObject({
-      code: 0,
-      stderr: 'Virtual host "b" is not listed: user "ci" has no permissions in virtual host "b"\n',
-    });
+  it.each([
+    ['monitoring', 'has no permissions in virtual host "b"'],
+    ['management', 'needs the tag monitoring'],
+  ])('prints what a user with the tag %s sees, and fails for the rest', async (tag, reason) => {
+    const user = { 'GET whoami': { name: 'ci', tags: [tag] }, 'GET exchanges/b': closed };
+    const ask = (list: object[]) =>
+      overHttp({ ...answers, ...user, 'GET exchanges/a': list }, 'list_exchanges name --all-vhosts -o json');
+    const some = await ask([{ name: 'e' }]);
+    expect([some.code, JSON.parse(some.stdout)]).toEqual([77, [{ vhost: 'a', name: 'e' }]]);
+    expect(Object.values(JSON.parse(some.stderr)).join()).toContain(reason);
+    expect(await ask([])).toMatchObject({ code: 77, stdout: '' });
   });
 
   it('prints no part of a list that fails', async () => {

@@ -31,6 +31,7 @@ describe('404 on an old version must not be read as failure', () => {
 
   it('check_virtual_hosts reads the list of virtual hosts', async () => {
     const state = (first: string) => ({
+      'GET whoami': { name: 'ci', tags: ['monitoring'] },
       'GET vhosts': [{ name: 'v', cluster_state: { 'rabbit@mq1': first, 'rabbit@mq2': 'stopped' } }],
     });
     expect((await runCommand(checkVirtualHosts, { answers: state('running') })).error).toBeUndefined();

@@ -202,7 +202,7 @@ test.each([
   [[{ name: 'a', consumers: 1 }], 2, 'consumers: a has 1 of 2'],
   [[{ name: 'b', consumers: 2 }], 2, 'queues: a does not exist'],
   [[{ name: 'a' }], 1, 'reports no count for a'],
-  [new NotFound('Not Found'), 2, 'does not exist, or the user has no access'],
+  [new NotFound('Not Found'), 2, 'does not exist'],
   [new NotPermitted('refused'), 1, 'cannot list the queues in /: refused'],
 ])('a named queue passes only if the server confirms it: %j', async (answer, code, says) => {
   const ran = await health({ 'GET queues/%2F': answer }, { flags: { queues: ['a'], 'min-consumers': 2 } });

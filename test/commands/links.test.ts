@@ -5,7 +5,10 @@ import restartLink from '../../src/commands/restart_federation_link.js';
 import restartShovel from '../../src/commands/restart_shovel.js';
 import shovelStatus from '../../src/commands/shovel_status.js';
 import { NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { administrator, requests, rowsOf, runCommand as runAsGiven } from './fakes.js';
+
+const runCommand: typeof runAsGiven = (command, given = {}) =>
+  runAsGiven(command, { ...given, answers: { ...administrator, ...given.answers } });
 
 const shovel = { node: 'rabbit@mq1', name: 's', vhost: '/', type: 'dynamic', state: 'running', src_uri: 'amqp://' };
 const shovels = { 'GET shovels': [shovel, { ...shovel, node: 'rabbit@mq2', name: 'other' }] };
@@ -16,6 +19,19 @@ const links = {
 
 describe('shovels', () => {
   const columns = ['name', 'source', 'state', 'termination_reason', 'type', 'vhost'];
+
+  it('does not pass off a list without the shovels of a closed virtual host, even for an administrator', async () => {
+    const answers = {
+      ...shovels,
+      'GET users/ops/permissions': [{ vhost: '/' }],
+      'GET parameters/shovel': [{ vhost: '/' }, { vhost: 'shop' }],
+    };
+    expect((await runCommand(shovelStatus, { answers, outputFormat: 'json' })).error).toMatchObject({
+      exitCode: 77,
+      message: 'the answer is incomplete: user "ops" has no permissions in virtual host "shop"',
+      partial: { kind: 'rows' },
+    });
+  });
 
   it('lists the shovels of the node (of all nodes from 3.13.2 on) as the node tool does', async () => {
     const ask = async (rabbitmq: string) =>

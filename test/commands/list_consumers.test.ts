@@ -31,8 +31,14 @@ it('with --api-only the pid is empty, and a note says so', async () => {
 });
 
 it('an unknown virtual host gives an empty list', async () => {
-  const given = { args: { columns: ['queue_name'] }, answers: { 'GET whoami': { name: 'ops' } } };
+  const given = { args: { columns: ['queue_name'] }, answers: administrator };
   expect(rowsOf((await runCommand(listConsumers, given)).result)).toEqual([]);
+});
+
+it('a user who sees only its own consumers is not told that there are none', async () => {
+  const answers = { 'GET whoami': { name: 'app', tags: ['management'] }, 'GET consumers/%2F': [] };
+  const { error } = await runCommand(listConsumers, { args: { columns: ['queue_name'] }, answers });
+  expect(error).toMatchObject({ exitCode: 77, tag: 'monitoring' });
 });
 
 it('fails if the address answers 404 to everything', async () => {

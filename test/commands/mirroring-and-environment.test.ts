@@ -22,7 +22,7 @@ describe.each([
   it('are those with ha-mode, of all virtual hosts, where the version mirrors', async () => {
     const answers = { ...administrator, [`GET ${kind}`]: listed };
     const { result, seen } = await runCommand(command, { rabbitmq: '3.13.7', answers });
-    expect(requests(seen).toSorted()).toEqual([`GET ${kind}`, 'GET whoami']);
+    expect(new Set(requests(seen))).toEqual(new Set([`GET ${kind}`, 'GET whoami']));
     expect(result).toMatchObject({
       rows: [['a b', 'mirrors', '.', 'all', [new Tuple('ha-mode', 'exactly'), new Tuple('ha-params', 2)], 1]],
     });
@@ -84,10 +84,10 @@ describe('all policies that mirror', () => {
     expect(requests(confirmed.seen)).toContain('PUT policies/a%20b/mixed');
   });
 
-  it('may be hidden from the user, which a note reports', async () => {
-    const answers = { ...both, 'GET whoami': { name: 'shop', tags: ['policymaker'] } };
-    const { notes } = await runCommand(check, { rabbitmq, answers });
-    expect(notes.join()).toContain('user "shop" sees only its own objects');
+  it('may be hidden from the user, so the check does not pass', async () => {
+    const none = { 'GET policies': [], 'GET operator-policies': [] };
+    const answers = { ...none, 'GET whoami': { name: 'shop', tags: ['policymaker'] } };
+    expect((await runCommand(check, { rabbitmq, answers })).error).toMatchObject({ exitCode: 77, tag: 'monitoring' });
   });
 
   it.each([check, remove])('do not exist since 4.0; older node tools lack the command', async (command) => {

@@ -32,18 +32,11 @@ it('set_parameter: a shovel into a forbidden vhost uses the node tool, which nee
   expect((await runCommand(setParameter, { args, answers })).error).toBeInstanceOf(NotOverHttp);
 });
 
-describe('a virtual host without parameters, for users who may not request it by name', () => {
-  const refusal = new NotPermitted('Not administrator user');
-  const answers = { 'GET parameters': [], 'GET vhosts/%2F': refusal };
-
-  it('is accepted if the user can see it', async () => {
-    const seen = await runCommand(listParameters, { answers: { ...answers, 'GET vhosts': [{ name: '/' }] } });
-    expect([seen.error, rowsOf(seen.result)]).toEqual([undefined, []]);
-  });
-
-  it('is not reported as missing if the user cannot see it', async () => {
-    const { error } = await runCommand(listParameters, { answers: { ...answers, 'GET vhosts': [{ name: 'x' }] } });
-    expect(error).toBe(refusal);
+describe('a virtual host without parameters', () => {
+  it('is not reported as empty or missing if it is closed to the user', async () => {
+    const refusal = new NotPermitted('no permissions');
+    const answers = { 'GET parameters': [], 'GET policies/%2F': refusal };
+    expect((await runCommand(listParameters, { answers })).error).toBe(refusal);
   });
 });
 
@@ -76,7 +69,7 @@ describe('parameters', () => {
   it('checks that the virtual host exists when the list is empty', async () => {
     const answers = { 'GET parameters': [] };
     expect((await runCommand(listParameters, { answers })).error).toMatchObject({ exitCode: 65 });
-    const withVhost = { ...answers, 'GET vhosts/%2F': { name: '/' } };
+    const withVhost = { ...answers, 'GET policies/%2F': [] };
     expect(rowsOf((await runCommand(listParameters, { answers: withVhost })).result)).toEqual([]);
   });
 

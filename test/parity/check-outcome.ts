@@ -30,7 +30,8 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
   // The lines of --debug precede the error.
   const error = ours.answer.stderr.slice(Math.max(0, ours.answer.stderr.search(/^\{/m)));
   if (!asked) expect(keysOfError(error), stderrs).toEqual(expect.arrayContaining(keysOfError(tool.answer.stderr)));
-  if (!asked && documented === undefined && isFailedCheck(row)) checkReport(tool.answer.stderr, error);
+  if (!asked && documented === undefined && isFailedCheck(row) && !row.ownReport)
+    checkReport(withoutTimes(tool.answer.stderr), withoutTimes(error));
   if (documented?.onlyEffect === true) expect(ours.effect, 'listed in differences.ts, but equal').not.toBe(tool.effect);
   else if (documented?.effectToo !== true) expect(ours.effect, `what is left behind${stderrs}`).toBe(tool.effect);
   if (documented !== undefined)
@@ -85,6 +86,9 @@ function checkReport(theirs: string, ours: string): void {
     expect(found).toEqual(expect.objectContaining(wanted));
   } else expect(linesOf(ours)).toEqual(expect.arrayContaining(linesOf(theirs)));
 }
+
+/** The setup runs once for each side. */
+const withoutTimes = (text: string): string => text.replace(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g, 'TIME');
 
 const jsonReading = { argv: ['--formatter', 'json'], unordered: true };
 

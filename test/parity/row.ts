@@ -40,6 +40,8 @@ export interface Row {
   readonly asksTool?: true | string;
   /** The required exit code, for rows where two equal failures would prove nothing. */
   readonly code?: number;
+  /** The check fails with rabbitctl's own text, because the tool prints a raw term. */
+  readonly ownReport?: boolean;
   /** Starts the tool in a new VM, because it leaves state behind. */
   readonly alone?: true;
   /** Matches the stderr of an intermittent fault of the tool. On a match, that side runs a second time. */

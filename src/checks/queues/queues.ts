@@ -359,15 +359,14 @@ function missingConsumers(queues: readonly Queue[], { vhost, minConsumers }: Nam
 
 function unlisted(error: CliError, { vhost, names }: NamedQueues): readonly HealthFinding[] {
   const grant = `The user needs access to the virtual host. An administrator can grant it without any rights: ${commandToType('set_permissions', ['USER', '^$', '^$', '^$'], { vhost, username: 'ADMIN' })}`;
-  // 4.3 also answers 404 to a user without access.
   if (error instanceof NotFound)
     return [
       {
         check: 'queues',
         level: 'critical',
         objects: queuesIn(vhost, names),
-        problem: `the virtual host ${vhost} does not exist, or the user has no access to it`,
-        advice: `Check -p against this list: ${commandToType('list_vhosts')}\n${grant}`,
+        problem: `the virtual host ${vhost} does not exist`,
+        advice: `Check -p against this list: ${commandToType('list_vhosts')}`,
       },
     ];
   const advice = error instanceof NotPermitted ? grant : 'Try again, with a longer --timeout if the node is busy.';

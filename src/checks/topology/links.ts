@@ -4,6 +4,7 @@ import type { Parameter } from '../../api/parameters.js';
 import { expectList } from '../../api/shapes.js';
 import { getCurrentUser } from '../../api/users.js';
 import type { Node } from '../../cluster/cluster.js';
+import { vhostsOfHiddenShovels } from '../../cluster/visibility.js';
 import { NotFound } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
@@ -22,16 +23,20 @@ import {
 
 /** Finds shovels that do not run. */
 export const checkShovels = (snapshot: Snapshot): Promise<Outcome> =>
-  withPlugin(snapshot, 'shovels', 'shovel', async ({ api, name: asked }, nodes) => {
+  withPlugin(snapshot, 'shovels', 'shovel', async ({ api, name: asked }, nodes, hide) => {
     const [reported, defined] = await Promise.all([listShovels(api), definedShovels(api)]);
+    const unreported = (defined ?? []).some(({ vhost }) => reported.every((one) => one.vhost !== vhost));
+    const hidden = unreported ? await vhostsOfHiddenShovels(api) : [];
+    hide(hidden);
     // A shovel that has moved leaves its last state on the former node, and one that keeps crashing may have no state.
     const running = new Set(reported.filter(({ state = '' }) => !stoppedStates.includes(state)).map(keyOf));
     const all = new Map([...(defined ?? []), ...reported].map((one): [string, Shovel] => [keyOf(one), { ...one }]));
     // The state of a deleted shovel lingers.
     const keys = defined && new Set(defined.map(keyOf));
     const exists = (one: Shovel) => one.type === 'static' || (keys?.has(keyOf(one)) ?? true);
+    const isStopped = (one: Shovel) => !running.has(keyOf(one)) && !hidden.includes(one.vhost ?? '');
     return shovelFindings(
-      [...all.values()].filter((one) => exists(one) && !running.has(keyOf(one)) && !isOfRun(one.vhost, one.name)),
+      [...all.values()].filter((one) => exists(one) && isStopped(one) && !isOfRun(one.vhost, one.name)),
       asked,
       nodes,
     );
@@ -61,7 +66,11 @@ async function withPlugin(
   snapshot: Snapshot,
   check: 'shovels' | 'federation',
   plugin: string,
-  find: (node: Node, running: readonly string[]) => Promise<readonly HealthFinding[]>,
+  find: (
+    node: Node,
+    running: readonly string[],
+    hide: (vhosts: readonly string[]) => void,
+  ) => Promise<readonly HealthFinding[]>,
 ): Promise<Outcome> {
   const rows = answering(snapshot.nodes)[0]?.view.filter(({ running }) => running) ?? [];
   if (rows.every(({ enabled_plugins: names }) => names?.every((name) => !name.includes(plugin)))) return outcome([]);
@@ -69,8 +78,9 @@ async function withPlugin(
   const reasons: string[] = [];
   const asked = await firstNode(snapshot, check, async ({ node }) => {
     try {
-      const found = await find(node, running);
-      const hidden = (await snapshot.hiddenVhosts?.()) ?? [];
+      const hidden: string[] = [];
+      const found = await find(node, running, (vhosts) => hidden.push(...vhosts));
+      hidden.push(...((await snapshot.hiddenVhosts?.()) ?? []));
       if (hidden.length > 0) reasons.push(hiddenVhostsReason(hidden));
       return found;
     } catch (error) {

@@ -6,7 +6,7 @@ import type { Items } from '../../async/items.js';
 import { asUnknown } from '../../errors.js';
 import type { Term } from '../../format/erlang/term.js';
 import { counted } from '../../format/prose.js';
-import type { Rows } from '../../format/result.js';
+import type { Row, Rows } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
 import {
   byteRate,
@@ -24,7 +24,7 @@ import { amountTerm } from './columns/rates.js';
 type Note = (line: string) => void;
 
 /** One row for each client, those with most connections first. */
-export async function clientRows(api: ManagementApi, note: Note): Promise<Rows> {
+export async function clientRows(api: ManagementApi, note: Note): Promise<Rows & { readonly rows: readonly Row[] }> {
   const [clients, overview] = await Promise.all([listClients(api), getFullOverview(api)]);
   const now = Date.now();
   const opened = rateOf(overview.churn_rates, 'connection_created') ?? 0;

@@ -2,7 +2,6 @@ import { deleteQueue, purgeQueue } from '../../api/queues.js';
 import { mapNotFound, noSuchVhost, withPermissionHint } from '../../api/refusals.js';
 import { whoAmI } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { requireOpenVhost } from '../../cluster/visibility.js';
 import type { Settings } from '../../config/settings.js';
 import { DataError, NotFound } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -95,7 +94,6 @@ async function matchingQueues(
   const { vhost } = context.flags;
   const listing = countQueues(context, { vhost, withConsumers, only: ({ name = '' }) => pattern.test(name) });
   const queues = await mapNotFound(listing, noSuchVhost(vhost));
-  if (queues.length === 0) await requireOpenVhost(api, vhost);
   return queues.flatMap((queue): readonly Match[] => {
     const { name, type = '', messages, exclusive } = queue;
     const shown = JSON.stringify(name);

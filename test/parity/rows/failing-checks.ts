@@ -54,7 +54,9 @@ const server = (action: string): Step =>
 export const failingCheckRows: readonly Row[] = [
   ...both(check('check_port_connectivity'), { ...listener('amqp', '[]', 1) }),
   ...overHttpSince('3.8.10', [
-    ...both(check('check_certificate_expiration'), { ...expiring, setup: [certificate, ...expiring.setup] }),
+    ...both(check('check_certificate_expiration'), { ...expiring, setup: [certificate, ...expiring.setup] }).map(
+      (row) => ({ ...row, ownReport: !row.argv.includes('json') }),
+    ),
     { ...check('check_certificate_expiration', '--within', '2', '--unit', 'days'), ...expiring, code: 0 },
   ]),
   ...both(check('check_virtual_hosts'), { setup: downVhost }),
