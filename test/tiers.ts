@@ -37,6 +37,7 @@ export const slowUnitFiles = [
 /** Host test files that only the sweeps run. */
 export const sweepFiles = [
   'hosts/abort-advice.test.ts',
+  'hosts/access/',
   'hosts/advice/',
   'hosts/ansible.test.ts',
   'hosts/any-node.test.ts',

@@ -2,6 +2,7 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Message as AmqplibMessage, Channel, ChannelModel, ConfirmChannel } from 'amqplib';
 import { CheckFailed, CliError, DataError, Defect, NotFound, NotPermitted, Unavailable } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 import { type Message, maxHeaderBytes } from './message.js';
 import { publishOptions } from './publish-options.js';
 import { readProperties } from './read-properties.js';
@@ -82,7 +83,15 @@ export class AmqpSession {
       });
     } catch (error) {
       relay.destroy();
-      throw error instanceof CliError ? error : loginError(relay.failure ?? (error as Error), where, options.vhost);
+      if (error instanceof CliError) throw error;
+      // The broker may reset the connection right after its refusal.
+      const isRefusal = /ACCESS.REFUSED|Expected ConnectionOpenOk/.test(String(error));
+      throw loginError(
+        (isRefusal ? undefined : relay.failure) ?? (error as Error),
+        where,
+        options.vhost,
+        login.username,
+      );
     } finally {
       clearTimeout(timer);
     }
@@ -296,7 +305,7 @@ export class AmqpSession {
 /** amqplib reads only the tag of a message, so the messages need not stay in memory. */
 const withTag = (deliveryTag: number) => ({ fields: { deliveryTag } }) as AmqplibMessage;
 
-function loginError(cause: Error, where: string, vhost: string): CliError {
+function loginError(cause: Error, where: string, vhost: string, username: string): CliError {
   if (/ACCESS.REFUSED|SASL mechanism/.test(cause.message))
     return new NotPermitted(`AMQP at ${where} refused the login that the HTTP API accepted`, {
       hint: 'The listener must offer the mechanism PLAIN, and guest may connect only from localhost. The log of the node has the reason.',
@@ -304,7 +313,10 @@ function loginError(cause: Error, where: string, vhost: string): CliError {
     });
   if (/Expected ConnectionOpenOk/.test(cause.message))
     return new NotPermitted(`AMQP at ${where} refused access to the virtual host "${vhost}"`, {
-      hint: 'The user needs permissions in it, and neither may have reached its limit of connections.',
+      hint: lines(
+        'The user needs permissions in it, and neither may have reached its limit of connections.',
+        `To set them: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
+      ),
       cause,
     });
   return new Unavailable(`no AMQP connection to ${where}: ${cause.message}`, {

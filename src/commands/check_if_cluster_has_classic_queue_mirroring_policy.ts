@@ -1,3 +1,4 @@
+import type { Policy } from '../api/policies.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { CheckFailed } from '../errors.js';
@@ -30,8 +31,11 @@ export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCo
         ...operatorPolicies.map(({ name = '' }) => `Operator policy ${name} enables classic queue mirroring`),
       ];
       const message = 'Cluster reported policies enabling classic queue mirroring';
+      // The node tool prints a definition as a list of pairs.
+      const shown = (policy: Policy) =>
+        flags.output === undefined ? { ...policy, definition: Object.entries(policy.definition ?? {}) } : policy;
       throw new CheckFailed(flags.silent ? '' : lines.join('\n'), {
-        details: { message, policies, operator_policies: operatorPolicies },
+        details: { message, policies: policies.map(shown), operator_policies: operatorPolicies.map(shown) },
       });
     }
     const gap = await hiddenVhostsGap(this.cluster.api);

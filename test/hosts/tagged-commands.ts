@@ -57,19 +57,19 @@ export const reads: Lines = {
   ...each(`
     await_online_nodes 1; check_for_quorum_queues_without_an_elected_leader .*;
     check_if_any_deprecated_features_are_used; check_if_metadata_store_is_initialized;
-    check_if_metadata_store_is_initialized_with_data; check_virtual_hosts; erlang_version;
+    check_if_metadata_store_is_initialized_with_data; erlang_version;
     export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size;
     describe-queue tagged; list_nodes;
-    list_bindings; list_channels name user; list_connections; list_consumers queue_name consumer_tag;
+    list_bindings;
     list_deprecated_features; list_exchanges; list_global_parameters; list_node_auth_attempt_stats;
     list_operator_policies; list_parameters; list_permissions; list_policies; list_policies_that_match tagged;
     list_queues name messages; list_topic_permissions; list_user_limits; list_user_permissions guest;
-    list_user_topic_permissions guest; list_users; list_vhost_limits; list_vhost_limits --global; list_vhosts;
+    list_user_topic_permissions guest; list_users; list_vhost_limits; list_vhosts;
     listeners; log_location; memory_breakdown; node_health_check; ping; server_version; shovel_status; status;
     version`),
   ...each(
-    `list_mqtt_connections; list_stomp_connections; list_stream_connections; list_stream_consumers;
-    list_stream_publishers; list_web_mqtt_connections; list_amqp10_connections`,
+    `list_mqtt_connections; list_stomp_connections; list_stream_connections;
+    list_web_mqtt_connections; list_amqp10_connections`,
     { overHttp: '4.0.0' },
   ),
   ...each(
@@ -77,10 +77,17 @@ export const reads: Lines = {
     await_online_synchronized_mirror; check_if_node_is_mirror_sync_critical; check_protocol_listener amqp`,
     { overHttp: '3.8.10' },
   ),
+  // The tagged users have no clients of their own, and only the tag monitoring can tell that a list is empty or whole.
+  ...each('list_channels name user; list_connections; list_consumers queue_name consumer_tag', { tag: 'monitoring' }),
+  ...each('list_stream_consumers; list_stream_publishers', { tag: 'monitoring', overHttp: '4.0.0' }),
+  'list_vhost_limits --global': { tag: 'monitoring' },
   // 3.8.9 lacks these HTTP health checks, so the commands read the node statistics, which need the monitoring tag.
-  ...each('alarms; await_startup; check_alarms; check_port_listener 5672; check_running; is_running', {
-    tag: { '3.8.9': 'monitoring' },
-  }),
+  ...each(
+    'alarms; await_startup; check_alarms; check_port_listener 5672; check_running; check_virtual_hosts; is_running',
+    {
+      tag: { '3.8.9': 'monitoring' },
+    },
+  ),
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
   // These versions show feature flags only to administrators.

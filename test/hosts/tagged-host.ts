@@ -40,10 +40,11 @@ export class TaggedHost {
     const http = asAdministrator(lab, host);
     for (const [name, type] of Object.entries(queuesOf(lab.version)))
       await http('PUT', `queues/%2F/${name}`, { durable: true, arguments: { 'x-queue-type': type } });
-    // The tagged users have no permissions in this virtual host.
+    // Of the tagged users, only the one that lists shovels and links has permissions in this virtual host.
     await http('PUT', 'vhosts/hidden', {});
     await http('PUT', 'vhost-limits/hidden/max-connections', { value: 7 });
     const prepared = new TaggedHost(lab, host, http, await TaggedUsers.create(lab, host, http));
+    await http('PUT', 'permissions/hidden/t-monitoring', { configure: '^$', write: '^$', read: '^$' });
     await prepared.#connect();
     // Each list has its own cache, which may be stale on a busy host.
     for (const list of ['consumers', 'connections', 'channels'])

@@ -73,7 +73,7 @@ export function checkThroughLink(row: Row, version: string, { tool, ours }: Outc
 }
 
 /** A row in which a check finds what it looks for. */
-export const isFailedCheck = (row: Row): boolean => isCheck(commandOf(row)) && (row.code ?? 0) !== 0;
+export const isFailedCheck = (row: Row): boolean => isCheck(commandOf(row)) && [69, 70].includes(row.code ?? 0);
 
 export const isCheck = (command: string): boolean => /^(check_|has_|node_health_check$)/.test(command);
 
