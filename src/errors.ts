@@ -1,9 +1,11 @@
-/** The override that lets a run go past an error. The runner prints `lead` and the command, which only it knows. */
+/** What lets a run go past an error. The runner prints `lead` and the command, which only it knows. */
 export interface Acceptance {
-  /** The name of an option `--allow-…`, without that prefix. */
+  /** The option `--allow-…` that covers all findings of this kind, without that prefix. */
   readonly override: string;
-  /** `To lose them and their messages`. */
-  readonly lead: string;
+  /** What `resume --accept` accepts: one sentence for each object that the error names, without counts or times. */
+  readonly findings: readonly string[];
+  /** `To lose them and their messages`. Absent if the hint has the command. */
+  readonly lead?: string;
 }
 
 /** Optional details of an error. */

@@ -43,6 +43,7 @@ export const sweepFiles = [
   'hosts/any-node.test.ts',
   'hosts/awkward-names.test.ts',
   'hosts/boot-definitions.test.ts',
+  'hosts/boot-refusals.test.ts',
   'hosts/booting.test.ts',
   'hosts/certificate-files.test.ts',
   'hosts/change-queue-',

@@ -72,6 +72,12 @@ export function unreportedFeatures(version: string): readonly string[] {
   return ['global_qos', 'queue_master_locator', 'amqp_address_v1', 'amqp_filter_set_bug', ...ram];
 }
 
+/** Returns the features that end a boot if they are denied while in use. Removed features are not checked. */
+export function featuresCheckedAtBoot(version: string): readonly string[] {
+  if (!hasFeature(version, 'deprecated_features')) return [];
+  return hasFeature(version, 'mirrored_queues') ? ['classic_queue_mirroring'] : ['transient_nonexcl_queues'];
+}
+
 /** Inclusive; `27` means every 27.x. */
 export interface ErlangRange {
   readonly from: string;

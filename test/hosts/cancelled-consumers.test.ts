@@ -51,7 +51,7 @@ withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
     expect(paused.stdout).toContain('cancels the consumers of its classic queues');
     expect(paused.stderr).toMatch(/user ops at [\d.]+: queue deaf no longer exists, and messages for it are dropped/);
     await awaitConsumer('pricing');
-    const accept = /To accept lost consumers.*?: rabbitctl (.*)/.exec(paused.stderr)?.[1];
+    const accept = /To accept these lost consumers.*?: rabbitctl (.*)/.exec(paused.stderr)?.[1];
     const resumed = await operator.shell(`"$@" ${accept}`);
     expect(resumed.code, resumed.stdout + resumed.stderr).toBe(0);
   });

@@ -39,7 +39,7 @@ withLab('trixie', 'a restart that is disturbed', (lab) => {
     const last = { outcome: 'paused', reason: 'verify', message: expect.stringContaining('doomed') };
     expect({ code, last: events.at(-1) }).toMatchObject({ code: 75, last });
     expect(events.at(-1)).toMatchObject({
-      hint: expect.stringContaining('rolling-restart --allow-missing-queues resume'),
+      hint: expect.stringContaining('rolling-restart resume --accept'),
     });
   });
 

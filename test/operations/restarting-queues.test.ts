@@ -50,7 +50,7 @@ it.each([
     plan: { sharded: { vhost: 'shop', name: 'q', shards: [shard] } },
     signal: new AbortController().signal,
   } as unknown as Engine;
-  await expect(deleteShards(engine, withMessages)).rejects.toThrow(`q.shard-1 ${problem}`);
+  await expect(deleteShards(engine, () => withMessages)).rejects.toThrow(`q.shard-1 ${problem}`);
 });
 
 it('a queue that restarts still sends its dead letters to a sharded queue', async () => {

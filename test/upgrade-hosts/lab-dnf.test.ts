@@ -49,9 +49,9 @@ cat >/etc/yum.repos.d/signed.repo`,
     expect((await upgradeTo(3)).events.at(-1)).toMatchObject({
       reason: 'stage',
       message: expect.stringContaining(`${release(1)} of rabbitmq-server`),
-      hint: expect.stringContaining('--allow-no-way-back'),
+      hint: expect.stringContaining('resume --accept'),
     });
-    pausedIn(await operator.run('rolling-upgrade', 'resume', '--allow-no-way-back'), 'trial');
+    pausedIn(await operator.run('rolling-upgrade', 'resume', '--accept'), 'trial');
   });
 
   test('the trial finds a plugin that the new RPM lacks, and leaves the machine unchanged', async () => {

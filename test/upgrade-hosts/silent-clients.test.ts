@@ -113,7 +113,7 @@ withLab('trixie', 'applications that stand still', (lab) => {
       output = await type('rabbitctl rolling-restart resume --yes --state-timeout watch-clients=5', 75);
     }
 
-    const accept = /To accept silent applications.*?: (rabbitctl .*)/.exec(output)?.[1];
+    const accept = /To accept these silent applications.*?: (rabbitctl .*)/.exec(output)?.[1];
     const report: Report = JSON.parse(
       await type(`${accept} --yes --state-timeout watch-clients=60 -o json 2>/dev/null`),
     );

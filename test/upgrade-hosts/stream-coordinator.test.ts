@@ -113,8 +113,8 @@ if (runsTier('all')) {
   withOwnLab({ suite: 'trixie', hosts: 2, prefix: 'colost' }, title, (lab) => {
     test('is given up with the advised override, and the run ends with a warning', async () => {
       const { paused, remove } = await pauseRemovalOfLeader(lab(), stopApp);
-      expect(paused.stdout).toContain('--allow-unavailable-queues');
-      const resumed = await remove('resume', '--allow-unavailable-queues');
+      expect(paused.stdout).toContain('resume --accept');
+      const resumed = await remove('resume', '--accept');
       expectDone(resumed);
       expect(resumed.stdout).toContain('streams will stop working');
     });

@@ -110,6 +110,14 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
     'mqtt.max_packet_size_authenticated (16 MiB by default) is greater than max_message_size',
   ],
   [
+    /failed_to_deny_deprecated_features,\s*\[(\w+)/,
+    'its settings deny the deprecated feature $1, which the cluster uses; set deprecated_features.permit.$1 = true in its rabbitmq.conf',
+  ],
+  [
+    /vhost_limit_exceeded/,
+    'the definitions that it imports at boot exceed max-queues of a virtual host; raise that limit, or remove queues from the file of load_definitions',
+  ],
+  [
     /incompatible_feature_flags|Feature flags: .*unsupported/i,
     'its feature flags are incompatible with the other nodes',
   ],

@@ -17,6 +17,7 @@ export const restartNodeFlags = singleNodeFlags;
 export const runFlags = {
   progress: rollingFlags.progress,
   'state-timeout': rollingFlags['state-timeout'],
+  accept: rollingFlags.accept,
   'take-over': rollingFlags['take-over'],
   'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
 } as const;
@@ -55,6 +56,7 @@ export const shardedQueueFlags = {
     ...rollingFlags['state-timeout'],
     description: 'timeouts in seconds per state: await-empty-shards=3600',
   },
+  accept: rollingFlags.accept,
   'take-over': rollingFlags['take-over'],
   'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
 } as const;

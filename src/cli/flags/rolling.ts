@@ -76,6 +76,7 @@ export const rollingFlags = {
       oneOf('how much a run prints; auto is brief on a terminal and full in a pipe', ['auto', 'brief', 'full'], 'auto'),
     ),
     'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
+    accept: rabbitctlOnly(flag('with resume: accept the findings that the last pause named, and no later ones')),
     'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
     'state-timeout': rabbitctlOnly(accumulates(stateTimeouts())),
   }),

@@ -46,7 +46,8 @@ export class RabbitHelp extends Help {
     // In a pipe an example is one line.
     const examples = page.examples.map((line) => (this.#onTerminal ? wrapExample(line, this.opts.maxWidth - 2) : line));
     const overrides = `A blocker names its --allow-… option, if it has one. To list them all:\n${programName()} help ${name} --all\n\n`;
-    const footer = `${groups.length < page.groups.length ? overrides : ''}${programName()} help options lists the global options.`;
+    const reach = groups.some(({ title }) => title === 'OVERRIDES') ? `${reachOfOverrides}\n\n` : '';
+    const footer = `${groups.length < page.groups.length ? overrides : reach}${programName()} help options lists the global options.`;
     return paragraphs(
       this.wrap(page.summary, 0),
       this.formatCommand({ ...cached, page: { ...page, examples, groups } }),
@@ -274,3 +275,6 @@ export function optionLine([name, spec]: readonly [string, Flag]): readonly [str
     `${spec.description}${preset}`,
   ];
 }
+
+const reachOfOverrides =
+  'An --allow-… option covers every finding of its kind until the run ends, also on other nodes and after a resume. With --via, one that you give to resume covers only the current step. To accept only the findings that a pause has named, use resume --accept.';

@@ -15,7 +15,7 @@ export const overrides = {
   'retained-loss': "continue even if khepri_db deletes MQTT's retained messages",
   'failed-trial': 'continue even if the trial boot fails',
   'unavailable-queues': 'continue even if queues with too few replicas will be temporarily unavailable',
-  'deprecated-features': 'continue even if features that the target denies are in use',
+  'deprecated-features': 'continue even if deprecated features are in use that the next boot denies',
   'no-way-back': 'continue even if node data or the installed packages cannot be kept for a rollback',
   'small-disk': 'continue even if the disk appears to be too small',
   'low-capacity': 'continue even if the other nodes may be too small for the load',

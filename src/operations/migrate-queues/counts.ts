@@ -8,6 +8,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.js';
 import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.js';
+import { isAccepted, wasNamed } from '../../runs/engine/consent.js';
 import type { Difference } from '../../runs/vhosts/compare-counts.js';
 import { commandToType } from '../../text/advice.js';
 import { haveExpired } from './expiries.js';
@@ -84,17 +85,21 @@ export async function findShortfall(run: MigrationRun, differences: readonly Dif
 }
 
 /** Throws CheckFailed. `--allow-shortfall` accepts only what an earlier pause has named. */
-export async function refuseShortfall(run: MigrationRun, short: Shortfall, problem: string, hint: string) {
-  if (short.length === 0 || allowsLoss(run)) return;
+export async function refuseShortfall(run: MigrationRun, found: Shortfall, problem: string, hint: string) {
+  const short = found.filter(({ name }) => !mayDropExcess(run, name));
+  if (short.length === 0) return;
   const { shortfall, done } = run.record;
   const replaced = done.includes('replace');
   const named = new Set(shortfall?.replaced === replaced ? shortfall.queues : []);
   const added = short.map(({ name }) => name).filter((name) => !named.has(name));
-  if (added.length === 0 && run.engine.plan.options.overrides.includes('shortfall')) return;
+  const findings = short.map(
+    ({ name }) => `queue ${joinNames([name])} lacks messages ${replaced ? 'after' : 'before'} its replacement`,
+  );
+  if (added.length === 0 && isAccepted(run.engine, { override: 'shortfall', findings })) return;
   await run.save({ shortfall: { replaced, queues: [...named, ...added] } });
   throw new CheckFailed(`${problem}: ${joinNames(short.map(({ text }) => text))}`, {
     hint,
-    accept: { override: 'shortfall', lead: 'To accept this shortfall' },
+    accept: { override: 'shortfall', findings, lead: 'To accept this shortfall' },
   });
 }
 
@@ -120,16 +125,22 @@ export function checkRoom(run: MigrationRun, name: string, needed: number, limit
     run,
     `queue ${name} would hold ${counted(needed, unit)}, and its limit is ${limit}`,
     'It would drop or refuse the excess. Abort, and let consumers shorten it.',
+    excessFinding(name),
   );
 }
 
 export const allowsLoss = ({ engine }: MigrationRun): boolean => acceptsLoss(engine.plan.options.overrides);
 
-export function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string): void {
-  if (allowsLoss(run)) return;
+export const excessFinding = (name: string): string => `queue ${joinNames([name])} drops what exceeds its length limit`;
+
+export const mayDropExcess = (run: MigrationRun, name: string): boolean =>
+  allowsLoss(run) || wasNamed(run.engine.plan.accepted, excessFinding(name));
+
+export function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string, finding: string): void {
+  if (allowsLoss(run) || wasNamed(run.engine.plan.accepted, finding)) return;
   throw new CheckFailed(message, {
     hint: explanation,
-    accept: { override: 'message-loss', lead: 'To accept this, and let full queues drop their excess' },
+    accept: { override: 'message-loss', findings: [finding], lead: 'To accept the loss of these messages' },
   });
 }
 

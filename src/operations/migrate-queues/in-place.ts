@@ -206,7 +206,7 @@ async function checkLifetimes(run: MigrationRun, counts: QueuesByName): Promise<
     const [waiting, lifetime] = [messagesIn(counts, queue.name), backlogLifetime(queue, routes, existing)];
     if (waiting === 0 || lifetime >= 60_000) continue;
     const problem = `queue ${queue.name} now has ${counted(waiting, 'message')}, which would expire after ${lifetime} ms`;
-    refuseUnlessAllowed(run, problem, 'Let consumers empty it.');
+    refuseUnlessAllowed(run, problem, 'Let consumers empty it.', `the messages in queue ${queue.name} expire`);
   }
 }
 

@@ -4,6 +4,7 @@ import { type Binding, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
 import { readRoutes } from '../../queues/rules/routes.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { addBinding, bindAgain } from '../../runs/vhosts/bindings.js';
 import { type Ring, readRings } from '../../runs/vhosts/hash-rings.js';
 import { isSilent, type MigrationRun } from './migration-run.js';
@@ -56,8 +57,8 @@ const orderOf = (ring: Ring): string =>
   JSON.stringify(ring.map((one) => [one.source, one.destination_type, one.destination]));
 
 function keysMove(run: MigrationRun, problem: string): void {
-  const hint = 'That needs the node tool, and all bound queues running. To accept moved keys, add --allow-moved-keys.';
-  if (run.record.aborting || run.isReopening || run.engine.plan.options.overrides.includes('moved-keys'))
-    run.warn(problem);
-  else throw new CheckFailed(problem, { hint });
+  const hint = 'That needs the node tool, and all bound queues running.';
+  const accept = { override: 'moved-keys', findings: [problem], lead: 'To accept the moved keys' };
+  if (run.record.aborting || run.isReopening || isAccepted(run.engine, accept)) run.warn(problem);
+  else throw new CheckFailed(problem, { hint, accept });
 }

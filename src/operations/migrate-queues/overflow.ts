@@ -8,13 +8,14 @@ import { listQueues, type Queue } from '../../api/queues.js';
 import { QueueUnlisted } from '../../api/unlisted-queues.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
+import { patternMatches } from '../../queues/policies.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { currentPolicy, exactPatterns, withDefaults } from '../../queues/quorum/policies.js';
 import { limitOf, policyDefinitionOf } from '../../queues/rules/policy.js';
 import { overflowInMove } from '../../queues/rules/room.js';
 import { grouped } from '../../runs/vhosts/bindings.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { allowsLoss, awaitQuorumCounts, readPolicies } from './counts.js';
+import { allowsLoss, awaitQuorumCounts, excessFinding, mayDropExcess, readPolicies } from './counts.js';
 import { priorityAbove } from './entrances.js';
 import { removeTemporaryPolicies, writePolicy } from './holding.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
@@ -37,7 +38,12 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
     listPolicies(api, vhost, 'operator-policies'),
   ]);
   const policies = all.filter((policy) => !isTemporary(policy)).map(withDefaults);
-  const queues = names.flatMap<Queue>((name) => present.get(name) ?? []);
+  const queues = names.flatMap<Queue>((name) => (mayDropExcess(run, name) ? [] : (present.get(name) ?? [])));
+  // The other queues of such a policy get a new one before it is deleted.
+  const released = names.filter((name) => mayDropExcess(run, name));
+  const outdated = all.flatMap(({ name = '', pattern = '' }) =>
+    name.startsWith(prefix) && released.some((queue) => patternMatches(pattern, queue)) ? name : [],
+  );
   const overflowOf = (queue: Queue) =>
     overflowInMove(
       queue,
@@ -66,7 +72,9 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
     const definition = { ...Object.fromEntries(keys), overflow: 'reject-publish' };
     const isCurrent =
       !certain || isDeepStrictEqual({ ...all.find((one) => one.name === reported)?.definition }, definition);
-    return isProtected(queue) && isCurrent ? [] : [{ name, original: policy?.name ?? '', definition }];
+    return isProtected(queue) && isCurrent && !outdated.includes(reported ?? '')
+      ? []
+      : [{ name, original: policy?.name ?? '', definition }];
   });
   for (const group of grouped(needs, ({ original }) => original).values()) {
     for (const { pattern } of exactPatterns(group.map(({ name }) => name))) {
@@ -79,7 +87,8 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
       });
     }
   }
-  return dropping.length === 0;
+  for (const name of outdated) await removeTemporaryPolicies(run, vhost, name);
+  return dropping.length === 0 && released.length === 0;
 }
 
 /** Repeats `refuseOverflow` where it is in force, so that a resumed run follows a raised limit or an accepted loss. */
@@ -116,7 +125,7 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
     ].join('\n');
     throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, {
       hint,
-      accept: { override: 'message-loss', lead: 'To let it drop any excess' },
+      accept: cause.accept && { ...cause.accept, lead: 'To let it drop any excess' },
       cause,
     });
   }
@@ -133,9 +142,9 @@ interface Waiting {
 
 async function removeWithinLimits(run: MigrationRun, vhost: string, waiting: Waiting = {}): Promise<void> {
   const queues = [...(await run.queues(vhost, 'throw')).values()].filter(
-    (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum',
+    (queue) => isProtected(queue) && typeOfQueue(queue) === 'quorum' && !mayDropExcess(run, queue.name ?? ''),
   );
-  if (queues.length > 0 && !allowsLoss(run)) await awaitWithinLimits(run, vhost, queues, waiting);
+  if (queues.length > 0) await awaitWithinLimits(run, vhost, queues, waiting);
   await removeOverflowPolicies(run, vhost);
 }
 
@@ -158,11 +167,13 @@ async function awaitWithinLimits(
   if (doubtful.length === 0) return;
   const readsSizes = doubtful.some(hasByteLimit) && !(await hasStatisticsDisabled(api));
   if (!hasCurrentCounts) await awaitQuorumCounts(run);
+  let named = '';
   const ask = async () => {
     const found = await run.queues(vhost, 'throw');
     const samples = readsSizes ? await listQueues(api, vhost, ['messages', 'message_bytes', 'open_files']) : [];
     for (const queue of doubtful) {
       const { name = '' } = queue;
+      named = name;
       const [count, length, bytes] = [
         messagesIn(found, name),
         limit('max-length', queue),
@@ -180,5 +191,11 @@ async function awaitWithinLimits(
     return true;
   };
   // The broker collects counts and sizes separately, so one answer can mix two samples.
-  await run.wait(ask, { every: 1000, times: 2, ...timeLimit });
+  await run.wait(ask, { every: 1000, times: 2, ...timeLimit }).catch((cause: unknown) => {
+    if (!(cause instanceof TimedOut) || !cause.message.includes(`queue ${named}`)) throw cause;
+    throw new TimedOut(cause.message, {
+      accept: { override: 'message-loss', findings: [excessFinding(named)] },
+      cause,
+    });
+  });
 }

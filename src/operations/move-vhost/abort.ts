@@ -68,7 +68,11 @@ export async function abortMove(source: Side, openCluster: OpenCluster): Promise
           `The run is still open. Mend the cause, and then: ${source.engine.commands().abort}`,
         ),
         ...(mayGiveUp && {
-          accept: { override: 'unreached-node', lead: `If ${to} is lost for good, end it without that cluster` },
+          accept: {
+            override: 'unreached-node',
+            findings: [`${to} is lost`],
+            lead: `If ${to} is lost for good, end it without that cluster`,
+          },
         }),
         cause: error,
       });

@@ -5,6 +5,7 @@ import { CheckFailed } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { compareCounts, type Difference, type ExpectedCount } from '../../runs/vhosts/compare-counts.js';
 import type { Side } from './side.js';
 import { type Count, countQueues, silenceOf, type Transfer } from './transfer.js';
@@ -52,10 +53,12 @@ export async function checkArrival({ from, to, moved, expiring }: Transfer): Pro
   const lacking = short.filter(({ isTtlDue }) => !isTtlDue);
   if (lacking.length === 0) return;
   const problem = `queues on ${to.name} lack messages: ${textOf(lacking)}`;
-  if (plan.options.overrides.includes('shortfall')) return from.warn(problem);
+  const findings = lacking.map(({ name }) => `queue ${joinNames([name])} on ${to.name} lacks messages`);
+  const accept = { override: 'shortfall', findings, lead: 'To accept this shortfall' };
+  if (isAccepted({ plan }, accept)) return from.warn(problem);
   throw new CheckFailed(problem, {
     hint: 'A queue may have expired, or a node may have restarted without its transient messages. An abort returns only the others.',
-    accept: { override: 'shortfall', lead: 'To accept this shortfall' },
+    accept,
   });
 }
 

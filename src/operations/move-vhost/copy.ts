@@ -13,6 +13,7 @@ import { kindSpecs } from '../../definitions/document.js';
 import { CheckFailed } from '../../errors.js';
 import { withDefaults } from '../../queues/quorum/policies.js';
 import { readRoutes } from '../../queues/rules/routes.js';
+import { consentTo, liftAccepted } from '../../runs/engine/consent.js';
 import { addBinding, bindAgain, lacking } from '../../runs/vhosts/bindings.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
 import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
@@ -25,9 +26,13 @@ import type { Side } from './side.js';
 
 /** Throws CheckFailed for the first blocker that the operator has not lifted. */
 export function refuseBlockers({ engine }: Side, verdicts: readonly Verdict[]): void {
-  const found = verdicts.map(allowedBy(engine.plan.options.overrides)).find(({ level }) => level === 'blocker');
+  const found = verdicts
+    .map(allowedBy(engine.plan.options.overrides))
+    .map((one) => liftAccepted(engine.plan.accepted, one))
+    .find(({ level }) => level === 'blocker');
   if (found === undefined) return;
-  const accept = found.override && { override: found.override, lead: 'To accept this' };
+  const consent = consentTo([found]);
+  const accept = consent && { ...consent, lead: 'To accept this' };
   throw new CheckFailed(found.problem, { hint: found.advice, accept });
 }
 

@@ -9,11 +9,12 @@ import { MemoryGuard } from '../../amqp/memory-guard.js';
 import { QueueReader } from '../../amqp/read-queue.js';
 import type { AmqpSession, Delivery } from '../../amqp/session.js';
 import { fitsDefaultExchange } from '../../amqp/way-in.js';
-import { asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.js';
+import { type Acceptance, asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.js';
 import { shownName } from '../../format/visible.js';
 import { openEntrance } from '../../queues/rules/entrance.js';
 import { type QueueFacts, readReadySample } from '../../queues/rules/queue-facts.js';
 import { hasLimit } from '../../queues/rules/room.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import type { Side } from './side.js';
 
@@ -42,11 +43,18 @@ export async function relayQueue(
 ): Promise<void> {
   const { name, type, definition } = from.queue;
   const { api, vhost } = to.side;
-  const allowsLoss = from.side.engine.plan.options.overrides.includes('message-loss');
+  const loss = (finding: string, lead: string) => ({
+    override: 'message-loss',
+    findings: [`queue ${shownName(name)} ${finding}`],
+    lead,
+  });
+  const dropsExcess = loss('drops what exceeds its length limit', 'To let this queue drop its oldest messages');
+  const inexact = loss('gets inexact copies of messages', 'To copy such messages of this queue as nearly as possible');
+  const allowsInexact = isAccepted(from.side.engine, inexact);
   const losesProperties = convertsAmqp10(from.side.version);
   const reader = new QueueReader(from.session, name, signal, await MemoryGuard.open(from.side.api, vhost, definition));
   const confirms = new Confirms(to.session, signal, from.side.position.timeout * 1000);
-  const budget = allowsLoss ? undefined : budgetOf(to);
+  const budget = isAccepted(from.side.engine, dropsExcess) ? undefined : budgetOf(to);
   let entrance: string | undefined;
   let mayExpire = false;
   /** The first and last delivery tag that are published and not acknowledged. */
@@ -55,7 +63,7 @@ export async function relayQueue(
     for await (const { deliveries, endsBatch } of reader.read(count, { polls })) {
       for (const delivery of deliveries) {
         const { tag, size, body, properties } = delivery;
-        if (!allowsLoss) refuseInexact(delivery, losesProperties);
+        if (!allowsInexact) refuseInexact(delivery, losesProperties, inexact);
         const message = type === 'quorum' ? withoutDeliveryCounts(delivery) : delivery;
         const isDirect = message.exchange === '' && fitsDefaultExchange(name, message);
         if (!isDirect) entrance ??= await openEntrance(api, vhost, name);
@@ -99,8 +107,6 @@ export async function relayQueue(
   }
 }
 
-const dropsExcess = { override: 'message-loss', lead: 'To let full queues drop their oldest messages' };
-
 /** A queue that refuses its excess needs no budget: the message then stays in the source. */
 function budgetOf({ side, session, queue }: End): LoadBudget | undefined {
   if (!hasLimit(queue) || queue.refuses) return undefined;
@@ -110,11 +116,9 @@ function budgetOf({ side, session, queue }: End): LoadBudget | undefined {
   });
 }
 
-function refuseInexact(delivery: Delivery, losesProperties: boolean): void {
+function refuseInexact(delivery: Delivery, losesProperties: boolean, accept: Acceptance): void {
   const isConverted = losesProperties && isFromAmqp10(delivery);
   if (delivery.inexact === undefined && !isConverted) return;
   const reason = delivery.inexact?.reasons.join('; ') ?? `it came over AMQP 1.0, and its copy lacks ${amqp10Losses}`;
-  throw new CheckFailed(`the next one cannot be copied exactly: ${reason}`, {
-    accept: { override: 'message-loss', lead: 'To copy such messages as nearly as possible' },
-  });
+  throw new CheckFailed(`the next one cannot be copied exactly: ${reason}`, { accept });
 }

@@ -4,6 +4,7 @@ import type { QueryableMember } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { isDown } from '../../machines/broker/broker-service.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { runJob } from '../../runs/engine/job.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';
 import type { Output } from '../../ssh/host.js';
@@ -23,24 +24,26 @@ const otherCookieScript = script('operations/repair-node/scripts/other-cookie.sh
  */
 export async function shutOut(context: NodeContext<RepairPlan>): Promise<void> {
   const { engine, member } = context;
-  const { gone = [], overrides } = engine.plan.options;
+  const { gone = [] } = engine.plan.options;
   const { directory, aside, isShutOut } = await findData(member, engine.run, engine.plan.copyIn);
   if (isShutOut) return;
   await engine.lock.check();
   // A reboot since the copy has started the broker with the old cookie.
   if (!isDown(await member.service.probe())) await runJob(context, 'stop', member.service.stopArgv);
   await proveDown.perform(context);
-  const cookie = overrides.includes('old-cookie') ? 'old' : 'new';
+  const cookie = isAccepted(engine, oldCookie) ? 'old' : 'new';
   const argv = ['sh', '-c', shutOutScript, 'rabbitctl', directory, aside, cookie, ...gone];
   const { code, stderr } = await runAsKeeper(member.node, argv, { deadline: context.timeout * 1000 });
   if (code !== 0)
     throw new CheckFailed(`${member.name} cannot shut the lost nodes out`, {
       node: member.name,
       hint: stderr.trim(),
-      accept: { override: 'old-cookie', lead: 'If its cookie cannot be replaced' },
+      accept: { ...oldCookie, lead: 'If its cookie cannot be replaced' },
     });
   if (cookie === 'new') context.note(`has a new Erlang cookie; the old one is in ${aside}/erlang.cookie`);
 }
+
+export const oldCookie = { override: 'old-cookie', findings: ['the surviving node keeps its Erlang cookie'] };
 
 /** Says why a new cookie would lock the node tool out, and how to prevent that. Throws CheckFailed and the errors of `runAsOwner`. */
 export async function findToolLockout({ name, node }: QueryableMember): Promise<Wording | undefined> {

@@ -7,6 +7,7 @@ import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { CheckFailed } from '../../errors.js';
 import { checkBrokerDown, isDown } from '../../machines/broker/broker-service.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { type Engine, Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
 import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node-turn.js';
@@ -140,9 +141,15 @@ async function assertNoOwnQueues({ engine, member, state }: NodeContext<RepairPl
   const names = queuesOnlyInData(own, cluster, member.name);
   if (names.length === 0) return;
   const lead = state === 'reset' ? 'To lose them and their messages' : 'To set them aside with their messages';
+  const accept = {
+    override: 'data-loss',
+    findings: names.map((name) => `only the data of ${member.name} has queue ${name}`),
+    lead,
+  };
+  if (isAccepted(engine, accept)) return;
   throw new Paused(state, `the data of ${member.name} has queues of its own: ${names.join(', ')}`, {
     node: member.name,
-    accept: { override: 'data-loss', lead },
+    accept,
   });
 }
 

@@ -3,6 +3,7 @@ import { isApplicationRunning } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CliError, Defect, Interrupted, TimedOut } from '../../errors.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
@@ -13,7 +14,7 @@ import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkGone, goneBlockers } from './gone-nodes.js';
 import { findData, setForcedBoot } from './node-data.js';
 import type { RepairPlan } from './options.js';
-import { findToolLockout, recordGivenUp, shutOut } from './shut-out.js';
+import { findToolLockout, oldCookie, recordGivenUp, shutOut } from './shut-out.js';
 import { runStage, type Stage, type StageResult } from './stand-alone.js';
 import { always, awaitEarlierStop, proveDown, type RepairFacts, setAside, start, stop } from './steps.js';
 import { planSurvivor } from './survivor-plan.js';
@@ -71,21 +72,25 @@ function survivorOf(engine: Engine, name: string) {
 /** A lost node may have returned while the question was open, or while the run was paused. */
 async function gate(context: Context): Promise<void> {
   const { engine, member } = context;
-  const { gone = [], overrides } = engine.plan.options;
+  const { gone = [] } = engine.plan.options;
   await awaitEarlierStop(context);
   const { survivor, facts, answering } = await checkGone(engine.cluster, member, gone);
   const { isSetAside, isShutOut } = await findData(member, engine.run, engine.plan.copyIn);
   const blockers = goneBlockers(survivor, facts, gone, answering, isSetAside);
-  const blocker = blockers.find(({ override }) => override === undefined || !overrides.includes(override));
+  const blocker = blockers.find(
+    ({ override, node }) => override === undefined || !isAccepted(engine, { override, findings: [isGone(node)] }),
+  );
   if (blocker === undefined) {
-    if (!isShutOut && !overrides.includes('old-cookie')) await assertToolSurvives(context);
+    if (!isShutOut && !isAccepted(engine, oldCookie)) await assertToolSurvives(context);
     return survivor.view && saveDefinitionsEarly(context);
   }
   const wayOut = blocker.override
-    ? { accept: { override: 'unreached-node', lead: 'If you know that it is gone' } }
+    ? { accept: { override: blocker.override, findings: [isGone(blocker.node)], lead: 'If you know that it is gone' } }
     : { hint: blocker.advice ?? '' };
   throw new Paused('gate', `${blocker.node} ${blocker.problem}`, wayOut);
 }
+
+const isGone = (node = ''): string => `${node} is gone, although its machine cannot be checked`;
 
 /** A resumed run may have another login than its plan. */
 async function assertToolSurvives({ member }: Context): Promise<void> {
@@ -137,7 +142,7 @@ async function standAlone(context: Context): Promise<void> {
   const lost = await forgetLostNodes(context, false);
   if (lost.length > 0) await deleteLostQueues(context, lost);
   await recordGivenUp(context, false);
-  const { down, isCoordinatorDown } = await shrinkQueues(context);
+  const { down, isCoordinatorDown } = await shrinkQueues(context, lost.length > 0 || allowsQueueLoss(context));
   const missing = [
     ...(isCoordinatorDown ? ['the stream coordinator, which manages all streams'] : []),
     ...(down.length > 0 ? [`these queues or streams: ${down.join(', ')}`] : []),
@@ -145,11 +150,12 @@ async function standAlone(context: Context): Promise<void> {
   if (missing.length === 0) return;
   const message = `RabbitMQ has not recovered ${missing.join(', and ')}`;
   const advice = '. Delete these queues and declare them again; the copy of the data keeps their files';
-  if (context.engine.plan.options.overrides.includes('unavailable-queues'))
-    return context.warn(down.length === 0 ? message : message + advice);
+  const findings = leaderless({ down, isCoordinatorDown }).map((name) => `RabbitMQ has not recovered ${name}`);
+  const accept = { override: 'unavailable-queues', findings, lead: 'To finish without them' };
+  if (isAccepted(context.engine, accept)) return context.warn(down.length === 0 ? message : message + advice);
   throw new Paused('stand-alone', message, {
     hint: 'All others work. A long queue may still be reading its log: resume later.',
-    accept: { override: 'unavailable-queues', lead: 'To finish without them' },
+    accept,
   });
 }
 
@@ -168,12 +174,13 @@ async function forgetLostNodes(context: Context, mayDelete: boolean): Promise<re
 /** The journal gets the name of each lost queue before it is deleted. The other queues do not wait for the consent. */
 async function deleteLostQueues(context: Context, lost: readonly string[]): Promise<void> {
   const message = `these queues have no usable copy on the node: ${lost.join(', ')}`;
-  if (!allowsQueueLoss(context)) {
-    const down = leaderless(await shrinkQueues(context));
+  const findings = lost.map((name) => `queue ${name} has no usable copy, and is deleted`);
+  if (!isAccepted(context.engine, { override: 'queue-loss', findings })) {
+    const down = leaderless(await shrinkQueues(context, false));
     const others = down.length === 0 ? 'All other queues work.' : `These have no leader yet: ${joinNames(down)}.`;
     throw new Paused('stand-alone', message, {
       hint: others,
-      accept: { override: 'queue-loss', lead: 'To delete the lost queues with their bindings' },
+      accept: { override: 'queue-loss', findings, lead: 'To delete the lost queues with their bindings' },
     });
   }
   context.warn(`${message}. They are deleted: declare and bind them again`);
@@ -191,12 +198,12 @@ const leaderless = ({ down, isCoordinatorDown }: Unrecovered): readonly string[]
   isCoordinatorDown ? ['the stream coordinator', ...down] : down;
 
 /** Returns what gets no leader. */
-async function shrinkQueues(context: Context): Promise<Unrecovered> {
+async function shrinkQueues(context: Context, mayDelete: boolean): Promise<Unrecovered> {
   const none: Unrecovered = { down: [], isCoordinatorDown: false };
   let left = none;
   const poll: Poll = async () => {
     left = none;
-    const result = await perform(context, 'replicas', allowsQueueLoss(context));
+    const result = await perform(context, 'replicas', mayDelete);
     if (result.waits !== undefined) return result.waits;
     left = result;
     const down = leaderless(left);

@@ -1,6 +1,8 @@
+import { isAccepted } from '../../runs/engine/consent.js';
 import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
 import { commandToType } from '../../text/advice.js';
 import type { RepairPlan } from './options.js';
+import { oldCookie } from './shut-out.js';
 
 export const repairTexts: RunTexts<RepairPlan> = {
   subject: nodeNames,
@@ -44,7 +46,7 @@ export const survivorTexts: RunTexts<RepairPlan> = {
     message: `${nodeNames(plan)} is a cluster of one`,
     hint: [
       neverReturn(plan.options.gone ?? []),
-      plan.options.overrides.includes('old-cookie')
+      isAccepted({ plan }, oldCookie)
         ? 'It still has its old cookie, so keep their machines off.'
         : "Its new cookie shuts them out. If a tool manages that file, give it the new cookie before it runs again, also on the machines that you add: Puppet and Chef would erase the node's data.",
       'Each queue now has one replica. Add machines that have no data, or remove these nodes from the config file:',

@@ -1,4 +1,5 @@
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
+import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
 import {
   alarms,
@@ -35,6 +36,7 @@ export const restartChecks: Readonly<Record<string, Check>> = {
   flags,
   config,
   'boot-definitions': bootDefinitions,
+  'boot-refusals': bootRefusals,
   alarms,
   vhosts,
   leaders,

@@ -1,7 +1,8 @@
 import { joinNames } from '../../checks/finding.js';
-import { CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.js';
+import { type Acceptance, CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.js';
 import { erlangIn } from '../../machines/packages/erlang-packages.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { jobName, runJob } from '../../runs/engine/job.js';
 import { hasReachedPhase } from '../../runs/engine/node-facts.js';
@@ -43,13 +44,14 @@ export const hookStopped: Step<RestartFacts> = {
  * broker must not start with the present packages.
  */
 export async function checkPackages({ engine, member, plan }: NodeContext): Promise<string | undefined> {
-  const refuse = (problem: string, otherWay = ''): never => {
+  const refuse = (problem: string, accept?: Acceptance): never => {
     // The holds are for the previous versions, so they can stay.
     const commands = member.packages.wayBack(plan.packages);
     const reinstall = commands.find((argv) => argv.includes('install')) ?? commands[0] ?? [];
     throw new CheckFailed(`${member.name} must not start, because ${problem}`, {
       node: member.name,
-      hint: `Reinstall the previous packages as root ${commandOnMachine(member.name, reinstall)}${otherWay}`,
+      hint: `Reinstall the previous packages as root ${commandOnMachine(member.name, reinstall)}`,
+      accept,
     });
   };
   const now = await member.packages.installed();
@@ -63,8 +65,12 @@ export async function checkPackages({ engine, member, plan }: NodeContext): Prom
   if (erlang !== undefined && erlang !== erlangIn(plan.packages)) {
     const problem = `the hook has installed Erlang ${erlang}, which RabbitMQ ${rabbitmq} does not support`;
     if (unmetErlangMinimum(rabbitmq, erlang) !== undefined) refuse(problem);
-    if (isErlangSupported(rabbitmq, erlang) === false && !engine.plan.options.overrides.includes('unsupported-erlang'))
-      refuse(problem, '\nTo start it anyway, add --allow-unsupported-erlang.');
+    const accept = {
+      override: 'unsupported-erlang',
+      findings: [`${member.name}: ${problem}`],
+      lead: 'To start it anyway',
+    };
+    if (isErlangSupported(rabbitmq, erlang) === false && !isAccepted(engine, accept)) refuse(problem, accept);
   }
   return changesText(changes);
 }

@@ -1,6 +1,7 @@
 import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
 import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
+import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import {
@@ -46,6 +47,7 @@ export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
   compose,
   config,
   'boot-definitions': bootDefinitions,
+  'boot-refusals': bootRefusals,
   alarms,
   vhosts,
   leaders,

@@ -214,7 +214,7 @@ async function planAbort(engine: Engine): Promise<Abort> {
       if (layout.exchange !== undefined) await isFound(deleteExchange(api, vhost, name));
       await runClusterState(engine, 'delete-shards', async (timeout) => {
         await awaitEmptyShards(engine, 'delete-shards', timeout);
-        await deleteShards(engine, false);
+        await deleteShards(engine, () => false);
       });
       return { message: 'everything that it created was deleted' };
     },

@@ -8,6 +8,7 @@ import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { checkDeletion } from '../../queues/missing-replicas.js';
 import { hashExchangeType } from '../../queues/shards.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
@@ -23,6 +24,7 @@ import {
   createExchange,
   createShards,
   deleteShards,
+  discarding,
   isEmpty,
   layoutOf,
   readReferences,
@@ -209,10 +211,15 @@ async function readCheckedTopology(engine: Engine): Promise<Topology> {
   const [binding] = [...found.otherBindings, ...unplanned];
   if (binding !== undefined) throw new CheckFailed(bindingProblem(binding), { hint: unbindHint(binding) });
   const references = mayLoseMessages(engine) ? [] : await readReferences(cluster.api, layout);
-  if (references.length > 0)
+  const accept = {
+    override: 'message-loss',
+    findings: references.map((one) => `the messages of ${one} are lost`),
+    lead: 'To lose the messages that they send',
+  };
+  if (references.length > 0 && !isAccepted(engine, accept))
     throw new CheckFailed(referenceProblem(references), {
       hint: 'Change or delete these objects, then resume.',
-      accept: { override: 'message-loss', lead: 'To lose their messages and those in the shards' },
+      accept,
     });
   return found;
 }
@@ -229,7 +236,7 @@ async function awaitConsumers(engine: Engine, timeout: number): Promise<void> {
     if (!(cause instanceof TimedOut)) throw cause;
     throw new TimedOut(cause.message, {
       hint: 'Consume the messages, then resume.',
-      accept: { override: 'message-loss', lead: 'To discard them' },
+      accept: cause.accept && { ...cause.accept, lead: 'To discard them' },
       cause,
     });
   });
@@ -241,5 +248,5 @@ async function removeShards(engine: Engine, progress: Progress): Promise<void> {
     throw new CheckFailed(`a client has declared exchange ${exchange.name} again`, {
       hint: 'Stop that client, then resume.',
     });
-  await deleteShards(engine, mayLoseMessages(engine), progress);
+  await deleteShards(engine, (shard) => isAccepted(engine, discarding([shard])), progress);
 }

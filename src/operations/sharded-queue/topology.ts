@@ -17,11 +17,13 @@ import {
   type QueueDefinition,
 } from '../../api/topology.js';
 import { collectItems } from '../../async/items.js';
+import { joinNames } from '../../checks/finding.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
-import { CheckFailed, Defect } from '../../errors.js';
+import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
 import { isServing, parseShardName } from '../../queues/shards.js';
+import { wasNamed } from '../../runs/engine/consent.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClusterProcedure } from '../../runs/engine/procedure.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
@@ -178,16 +180,16 @@ export const contentOf = ({ name, messages, state }: Queue): string =>
 export async function awaitEmptyShards(engine: Engine, state: ClusterState, timeout: number): Promise<void> {
   const { clock, signal, stopwatch } = engine;
   let emptySince: number | undefined;
+  let filled: readonly NamedQueue[] = [];
   const ask = async () => {
     const since = emptySince ?? clock.now();
     emptySince = undefined;
-    const shards = await plannedShards(engine);
-    if (!shards.every(isEmpty)) {
-      const reason = shards
-        .filter((shard) => !isEmpty(shard))
-        .slice(0, 5)
-        .map(contentOf)
-        .join(', ');
+    const shards = (await plannedShards(engine)).filter(
+      (shard) => !wasNamed(engine.plan.accepted, discardFinding(shard)),
+    );
+    filled = shards.filter((shard) => !isEmpty(shard));
+    if (filled.length > 0) {
+      const reason = joinNames(filled.map(contentOf));
       const left = totalMessages(shards);
       return left === undefined ? reason : { reason, left };
     }
@@ -196,17 +198,34 @@ export async function awaitEmptyShards(engine: Engine, state: ClusterState, time
     return isCertain || 'the shards look empty; waiting for quorum queues to update their counts';
   };
   const report = (reason: string) => engine.emit({ event: 'waiting', state, reason });
-  await stopwatch.waiting(() => waitUntil(ask, { clock, signal, timeout, report }));
+  await stopwatch
+    .waiting(() => waitUntil(ask, { clock, signal, timeout, report }))
+    .catch((cause: unknown) => {
+      if (!(cause instanceof TimedOut) || filled.length === 0 || state !== 'await-empty-shards') throw cause;
+      throw new TimedOut(cause.message, { accept: discarding(filled), cause });
+    });
 }
 
-/** Deletes the shards of the plan. Unless `withMessages` is true, throws a CliError at the first that holds a message. */
-export async function deleteShards(engine: Engine, withMessages: boolean, progress?: Progress): Promise<void> {
+const discardFinding = ({ name }: NamedQueue): string => `the messages in ${joinNames([name])} are discarded`;
+
+export const discarding = (shards: readonly NamedQueue[]) => ({
+  override: 'message-loss',
+  findings: shards.map(discardFinding),
+});
+
+/** Deletes the shards of the plan. Throws a CliError at the first that holds a message, unless `mayDiscard` allows that. */
+export async function deleteShards(
+  engine: Engine,
+  mayDiscard: (shard: NamedQueue) => boolean,
+  progress?: Progress,
+): Promise<void> {
   const { api } = engine.cluster;
   const { vhost } = layoutOf(engine.plan);
   const shards = await plannedShards(engine);
   for (const [done, shard] of shards.entries()) {
     progress?.(done, shards.length);
     engine.signal.throwIfAborted();
+    const withMessages = mayDiscard(shard);
     if (!withMessages && (!isEmpty(shard) || (await hasUncountedMessage(api, vhost, shard))))
       throw new CheckFailed(`${shard.name} is no longer known to be empty, and was not deleted`);
     const ifEmpty = !withMessages && shard.type === 'classic';

@@ -1,6 +1,7 @@
 import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
 import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
+import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import { alarms, leaders, membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
@@ -27,6 +28,7 @@ export const allAtOnceChecks: Readonly<Record<string, Check>> = {
   'shared-packages': sharedPackages,
   config,
   'boot-definitions': bootDefinitions,
+  'boot-refusals': bootRefusals,
   alarms,
   vhosts,
   leaders,

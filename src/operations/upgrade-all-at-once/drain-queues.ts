@@ -1,9 +1,11 @@
 import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
+import { queueName } from '../../checks/finding.js';
 import { raisedAlarms } from '../../checks/nodes/resources.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { type CountedQueue, totalMessages } from '../../queues/message-counts.js';
+import { isAccepted } from '../../runs/engine/consent.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { type Poll, waitUntil } from '../../runs/engine/wait-until.js';
 import { machineContext } from './outage.js';
@@ -48,28 +50,32 @@ async function setDiskFreeLimit(member: Member, bytes: number): Promise<void> {
 }
 
 async function awaitEmpty(engine: Engine, { node }: Member, timeout: number): Promise<void> {
-  const { clock, cluster, plan, signal } = engine;
-  const mayRemain = plan.options.overrides.includes('queued-messages');
+  const { clock, cluster, signal } = engine;
+  const consentTo = (queues: readonly CountedQueue[]) => ({
+    override: 'queued-messages',
+    findings: queues.map(({ vhost = '', name = '' }) => `messages remain in ${queueName(vhost, name)}`),
+  });
+  const mayRemain = (queue: CountedQueue) => isAccepted(engine, consentTo([queue]));
   let filled: readonly CountedQueue[] = [];
   const isEmpty = async () => {
     filled = await filledQueues(cluster.api, { node, sleep: (ms) => clock.sleep(ms, signal) });
-    const awaited = filled.filter(({ consumers }) => !mayRemain || consumers !== 0);
+    const awaited = filled.filter((queue) => !mayRemain(queue) || queue.consumers !== 0);
     if (awaited.length === 0) return true;
     const reason = `messages remain in ${queuesWithLengths(awaited)}`;
     const left = totalMessages(awaited);
     // With the override, the limit is the time that the operator grants the consumers.
-    return mayRemain || left === undefined ? reason : { reason, left };
+    return awaited.every(mayRemain) || left === undefined ? reason : { reason, left };
   };
   try {
     // One round can miss a message that is on its way to a queue, such as a dead letter.
     await wait(engine, 'await-empty', timeout, isEmpty, 2);
   } catch (error) {
     if (!(error instanceof TimedOut) || filled.length === 0) throw error;
-    if (!mayRemain) {
+    if (!filled.every(mayRemain)) {
       throw new CheckFailed(error.message, {
         cause: error,
         hint: 'No node was stopped. Check the consumers: a consumer that publishes on the same connection is blocked too.',
-        accept: { override: 'queued-messages', lead: 'To upgrade with these messages in their queues' },
+        accept: { ...consentTo(filled), lead: 'To upgrade with these messages in their queues' },
       });
     }
   }

@@ -8,6 +8,7 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
 import { endMirroring, policyName } from '../../definitions/mirroring-policies.js';
 import { CheckFailed, Locked } from '../../errors.js';
+import { wasNamed } from '../../runs/engine/consent.js';
 import { type Engine, Paused, type PauseReason, runClusterState } from '../../runs/engine/engine.js';
 import type { Abort, ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
@@ -36,7 +37,7 @@ export const upgradeVia: ClusterProcedure = { plan: planWay, run: takeSteps, pro
 
 async function takeSteps(engine: Engine): Promise<ClosingWords> {
   const { steps = [], overrides = [] } = engine.plan.way ?? {};
-  let { options } = engine.plan;
+  let { options, accepted } = engine.plan;
   await noteApplications(engine);
   for (const [index, step] of steps.entries()) {
     const held = await openPart(engine, step);
@@ -61,13 +62,15 @@ async function takeSteps(engine: Engine): Promise<ClosingWords> {
       const cluster = withVersion(engine.cluster);
       const compare = (plan: Plan) =>
         step.state === 'migrate' ? longerOutage(step, plan) : changedFile(engine.plan, plan);
-      const start = () => startPart(engine, { cluster, options: partOptions, state: step.state, timeout, compare });
+      const start = () =>
+        startPart(engine, { cluster, options: partOptions, state: step.state, timeout, accepted, compare });
       const resumed = held?.partOf?.step === number && (await resumePart(engine, held, cluster).catch(asPause(step)));
       const result = resumed && resumed.outcome !== 'aborted' ? resumed : await start().catch(asPause(step));
       engine.stopwatch.addWaited(result.waited ?? 0);
       pauseUnlessDone(result, step, title);
-      // What `resume` allows applies to one run.
+      // What `resume` allows or accepts applies to one run.
       options = { ...options, overrides };
+      accepted = undefined;
     });
   }
   await watchApplications(engine);
@@ -115,9 +118,13 @@ async function isDone(engine: Engine, step: WayStep, number: number): Promise<bo
   return done;
 }
 
-function pauseUnlessDone({ outcome, reason, node, message, hint }: RunResult, { state }: WayStep, title: string): void {
+function pauseUnlessDone(
+  { outcome, reason, node, message, hint, accept }: RunResult,
+  { state }: WayStep,
+  title: string,
+): void {
   if (outcome === 'done' || outcome === 'nothing-to-do') return;
-  throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, { node, hint });
+  throw new Paused((reason as PauseReason | undefined) ?? state, `${title}: ${message}`, { node, hint, accept });
 }
 
 async function enableShovelPlugin({ members, stopwatch, signal }: Engine, timeout: number): Promise<void> {
@@ -148,15 +155,24 @@ async function replacePolicies({ cluster, emit, plan }: Engine, step: PoliciesSt
 }
 
 /** A conversion finds nothing to do while expiring queues have no consumers, and then sets no default. */
-async function demandPromisedTypes({ api }: Engine['cluster'], { way, options }: Plan): Promise<void> {
+async function demandPromisedTypes({ api }: Engine['cluster'], plan: Plan): Promise<void> {
+  const { way, options } = plan;
   const promised = way?.steps.flatMap((step) => (step.state === 'migrate' && step.setsQuorum ? step.vhost : [])) ?? [];
   if (promised.length === 0 || options.overrides.includes('refused-clients')) return;
-  const isBroken = (vhost: Vhost) => promised.includes(vhost.name ?? '') && defaultQueueTypeOf(vhost) !== 'quorum';
+  const finding = (name = '') => `the default queue type of ${joinNames([name])} has not become quorum`;
+  const isBroken = (vhost: Vhost) =>
+    promised.includes(vhost.name ?? '') &&
+    defaultQueueTypeOf(vhost) !== 'quorum' &&
+    !wasNamed(plan.accepted, finding(vhost.name));
   const { name } = (await listVhosts(api)).find(isBroken) ?? {};
   if (name === undefined) return;
-  throw new CheckFailed(`the default queue type of ${joinNames([name])} has not become quorum, as the plan promised`, {
+  throw new CheckFailed(`${finding(name)}, as the plan promised`, {
     hint: `Start the consumers of its expiring queues, then resume. If it has no durable classic queue: ${setDefaultQueueType(name, 'quorum')}`,
-    accept: { override: 'refused-clients', lead: 'To go on without replicas for its later queues' },
+    accept: {
+      override: 'refused-clients',
+      findings: [finding(name)],
+      lead: 'To go on, although queues that are declared afterwards get no replicas',
+    },
   });
 }
 

@@ -45,6 +45,7 @@ const already = orElse(boolean, false);
 const stamp = { version: integer, ...each(text, 'time run event') };
 const ended = {
   ...each(text, 'outcome reason node message hint'),
+  accept: object({ override: text, findings: texts }),
   nodes: mapOf(text),
   ...each(number, 'seconds waited asleep'),
   moved: object({ messages: integer, exact: boolean }),
@@ -69,7 +70,7 @@ const eventFields: Readonly<Record<string, Fields>> = {
   note: { ...each(text, 'node message'), timeouts: mapOf(number) },
   packages: { ...each(text, 'node when'), packages, changes },
   'node-done': { node: text, seconds: number, already },
-  override: { ...each(text, 'override message'), queues: objects(each(text, 'vhost name')) },
+  override: { ...each(text, 'override message'), queues: objects(each(text, 'vhost name')), findings: texts },
   ended,
 };
 

@@ -46,8 +46,8 @@ export interface Engine<P extends Plan = Plan> extends RunNodes {
    * last failure.
    */
   fromPeers<T>(member: Member, ask: (peer: Member) => Promise<T>): Promise<T>;
-  /** The commands that continue this run with these overrides. For a part, they are those of the whole run. */
-  commands(overrides?: readonly string[]): RunCommands;
+  /** The commands that continue this run with these overrides, or with --accept. For a part, they are those of the whole run. */
+  commands(overrides?: readonly string[] | 'accept'): RunCommands;
   /** Lends the screen and the keyboard to another run, which is a part of this one. */
   withConsole<T>(work: (console: RunConsole) => Promise<T>): Promise<T>;
 }
@@ -80,10 +80,11 @@ export interface RunConsole {
 
 export const allowsUnreachedNode = ({ plan }: Engine): boolean => plan.options.overrides.includes('unreached-node');
 
-/** Returns the error's hint, followed by the command that accepts the error, if an override does. */
+/** Returns the error's hint, followed by the command that accepts the error, if one does. An abort ends the run, so it takes the override. */
 export function hintWithCommand(engine: Engine, { hint, accept }: CliError, action: 'resume' | 'abort'): string {
-  const command = accept && `${accept.lead}: ${engine.commands([accept.override])[action]}`;
-  return [hint, command].filter(Boolean).join('\n');
+  if (!accept?.lead) return hint ?? '';
+  const command = action === 'resume' ? engine.commands('accept').resume : engine.commands([accept.override]).abort;
+  return [hint, `${accept.lead}: ${command}`].filter(Boolean).join('\n');
 }
 
 /** True if the node's machine fails and the operator allows skipping it. */

@@ -36,7 +36,7 @@ export function openEngine(
     return openedJournal;
   };
   const standIn = () => (cluster.nodes.length === 1 ? memberWatch.standIn(cluster.nodes[0]?.name ?? '') : undefined);
-  const commands = (overrides?: readonly string[]) => {
+  const commands = (overrides?: readonly string[] | 'accept') => {
     const { address } = console;
     const node = address?.node && (standIn() ?? address.node);
     return runCommands(commandOfRun(plan.options), { ...address, node }, overrides);

@@ -8,6 +8,7 @@ import { CheckFailed } from '../../errors.js';
 import { packageSpec } from '../../machines/packages/apt.js';
 import { countQuestion } from '../../queues/message-counts.js';
 import { wrapAsRabbitmq } from '../../ssh/sudo.js';
+import { isAccepted } from '../engine/consent.js';
 import { runJob } from '../engine/job.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
 import { withTimeLimit } from '../engine/wait-until.js';
@@ -206,10 +207,10 @@ async function checkBeforeReset(context: NodeContext): Promise<void> {
   if (code === 0 && stdout.trim() === '0') return;
   const problem =
     code === 0 ? `has received messages since its first start (${stdout.trim()})` : 'cannot count its messages';
-  throw new CheckFailed(`${node} ${problem}, and joining would delete them`, {
-    node,
-    accept: { override: 'data-loss', lead: 'To delete them' },
-  });
+  const findings = [`${node} ${code === 0 ? 'has received messages since its first start' : problem}`];
+  const accept = { override: 'data-loss', findings, lead: 'To delete them' };
+  if (!isAccepted(engine, accept))
+    throw new CheckFailed(`${node} ${problem}, and joining would delete them`, { node, accept });
 }
 
 // If the application is stopped, an earlier attempt has passed this check.

@@ -14,6 +14,7 @@ import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';
 import { commandToType } from '../../text/advice.js';
 import { hasKhepri } from '../../versions/khepri.js';
+import { isAccepted } from '../engine/consent.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -101,10 +102,12 @@ export async function assertNoQueues({ member, engine }: NodeContext): Promise<v
   const { overrides } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
   const { queues } = await readNodeData(member);
-  if (queues.length === 0) return;
+  const findings = queueNames(queues).map((name) => `joining deletes queue ${name} of ${member.name}`);
+  const accept = { override: 'data-loss', findings, lead: 'To lose them and their messages' };
+  if (queues.length === 0 || isAccepted(engine, accept)) return;
   throw new Paused('reset', `joining would delete the queues of ${member.name}: ${joinNames(queueNames(queues))}`, {
     node: member.name,
-    accept: { override: 'data-loss', lead: 'To lose them and their messages' },
+    accept,
   });
 }
 

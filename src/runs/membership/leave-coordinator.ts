@@ -3,6 +3,7 @@ import type { StateName } from '../../cluster/runs/state-name.js';
 import { TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { commandToType, lines } from '../../text/advice.js';
+import { isAccepted } from '../engine/consent.js';
 import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { atomOf } from '../steps/broker-calls.js';
@@ -33,8 +34,7 @@ export async function leaveCoordinator(
     const command = commandToType('eval', [members], { node: peers[0]?.name });
     const hint = error.hint ?? `It may have no leader, and streams need one. To see its members: ${command}`;
     // A repair must not leave the node stopped because of a coordinator that was broken before.
-    const { kind, overrides } = engine.plan.options;
-    if (kind === 'repair-node' || overrides.includes('unavailable-queues'))
+    if (engine.plan.options.kind === 'repair-node' || isAccepted(engine, streamsStop(member.name)))
       return context.warn(`${error.message}. ${hint}`);
     throw new Paused(state, error.message, { node: member.name, hint, cause: error });
   }
@@ -63,8 +63,7 @@ export async function assertCoordinatorSurvives(context: NodeContext): Promise<v
   const { code, stdout, stderr } = await runCtl(last, ['eval', hasLeader]);
   if (code === 0) return;
   const problem = `the stream coordinator on ${last.name} names no leader, and cannot elect one without ${member.name}`;
-  if (engine.plan.options.overrides.includes('unavailable-queues'))
-    return context.warn(`${problem}: streams will stop working`);
+  if (isAccepted(engine, streamsStop(member.name))) return context.warn(`${problem}: streams will stop working`);
   const resume = `Resume when ${member.name} runs again: the run then hands the leadership over.`;
   // start-node refuses while this run has the lock.
   const hint =
@@ -77,9 +76,14 @@ export async function assertCoordinatorSurvives(context: NodeContext): Promise<v
   throw new Paused(state, `${problem}: ${reasonIn(stderr || stdout)}`, {
     node: member.name,
     hint,
-    accept: { override: 'unavailable-queues', lead: 'To remove it, although streams will stop working' },
+    accept: { ...streamsStop(member.name), lead: 'To remove it, although streams will stop working' },
   });
 }
+
+const streamsStop = (node: string) => ({
+  override: 'unavailable-queues',
+  findings: [`the stream coordinator has no leader without ${node}`],
+});
 
 /** The only node that stays. In a repair, the leaving node comes back. */
 const lastNode = ({ engine, peers }: NodeContext) =>

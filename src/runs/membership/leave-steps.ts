@@ -18,6 +18,7 @@ import type { StateName } from '../../cluster/runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { commandToType } from '../../text/advice.js';
+import { isAccepted } from '../engine/consent.js';
 import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -114,7 +115,7 @@ async function removeReplicas(
       return `queues would lose their majority, because their other replicas are down: ${joinNames(needed.map(queueTitle))}`;
     // The broker refuses to remove a last replica, so such a queue is deleted, after all others have left the node.
     const shared = remaining.filter((queue) => !isOnlyOn(queue, member.name));
-    const deletes = shared.length === 0 && engine.plan.options.overrides.includes('queue-loss');
+    const deletes = shared.length === 0 && isAccepted(engine, lossOf(remaining.map(queueTitle), member.name));
     const failures = await (deletes ? deleteQueues(context, remaining) : changeReplicas(context, 'delete', shared));
     if (hasNewSuccess(deletes ? remaining : shared, failures)) progressed();
     for (const { queue: of } of failures.filter(isDeferredUntilForget)) deferred.add(queueTitle(of));
@@ -193,12 +194,17 @@ async function assertNoSoleCopies(context: NodeContext, isSole: typeof isOnlyOn)
   const { overrides } = engine.plan.options;
   if (overrides.includes('queue-loss')) return;
   const names = (await readLiveCopies(context)).filter((queue) => isSole(queue, member.name)).map(queueTitle);
-  if (names.length === 0) return;
+  if (names.length === 0 || isAccepted(engine, lossOf(names, member.name))) return;
   throw new Paused(state, `these queues are only on ${member.name}: ${names.join(', ')}`, {
     node: member.name,
-    accept: { override: 'queue-loss', lead: 'To lose them and their messages' },
+    accept: { ...lossOf(names, member.name), lead: 'To lose them and their messages' },
   });
 }
+
+const lossOf = (queues: readonly string[], node: string) => ({
+  override: 'queue-loss',
+  findings: queues.map((name) => `queue ${name} is lost with ${node}`),
+});
 
 const stopApp: Step<LeaveFacts> = {
   state: 'stop-app',

@@ -34,6 +34,7 @@ export interface OperationFlags {
   readonly 'start-command'?: readonly string[] | undefined;
   readonly 'version-command'?: readonly string[] | undefined;
   readonly 'commands-on'?: CommandTemplates['where'];
+  readonly accept?: boolean;
   readonly trial?: boolean;
   readonly 'skip-trial'?: boolean;
   readonly 'sync-mirrors'?: boolean;

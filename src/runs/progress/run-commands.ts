@@ -10,11 +10,11 @@ export interface RunAddress {
   readonly amqp?: AdviceOptions;
 }
 
-/** Builds the commands that a pause prints. `resume` and `abort` get the overrides. */
+/** Builds the commands that a pause prints. `resume` and `abort` get the overrides; only `resume` gets --accept. */
 export function runCommands(
   command: string,
   { run, node, amqp }: RunAddress = {},
-  overrides: readonly string[] = [],
+  overrides: readonly string[] | 'accept' = [],
 ): RunCommands {
   const line = (action: keyof RunCommands, allowed: readonly string[]) => {
     const words = run === undefined ? [] : [run];
@@ -26,5 +26,7 @@ export function runCommands(
     if (hasSubcommands(command)) return commandToType(`${command} ${action}`, words, options);
     return commandToType(command, [action, ...words], options);
   };
+  if (overrides === 'accept')
+    return { ...runCommands(command, { run, node, ...(amqp && { amqp }) }), resume: `${line('resume', [])} --accept` };
   return { resume: line('resume', overrides), abort: line('abort', overrides), status: line('status', []) };
 }

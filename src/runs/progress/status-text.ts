@@ -99,7 +99,8 @@ export function statusText(status: RunStatus, commands: RunCommands, texts: RunT
 const statusParagraphs = (status: RunStatus): readonly (readonly string[])[] => [
   [headline(status), ...owner(status), ...stateLines(status)],
   status.steps?.map(stepLine) ?? status.details ?? table(status),
-  ...status.nodes.flatMap((node) => rollbackText(node, status)),
+  // Commands typed beside a working run would race with its steps.
+  ...(status.standing === 'at-work' ? [] : status.nodes.flatMap((node) => rollbackText(node, status))),
   ...(status.part === undefined ? [] : statusParagraphs(status.part)),
 ];
 

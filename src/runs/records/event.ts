@@ -4,7 +4,7 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
-import type { CliError } from '../../errors.js';
+import type { Acceptance, CliError } from '../../errors.js';
 import type { Package, PackageChange } from '../../machines/packages/package-manager.js';
 import type { Outage } from './outages.js';
 
@@ -59,6 +59,8 @@ export type RunEventBody =
       readonly message: string;
       /** The operator accepted that these queues are missing, and no others. */
       readonly queues?: readonly { readonly vhost: string; readonly name: string }[];
+      /** The operator accepted these findings, and no others. */
+      readonly findings?: readonly string[];
     }
   | {
       readonly event: 'ended';
@@ -68,6 +70,8 @@ export type RunEventBody =
       readonly node?: string;
       readonly message: string;
       readonly hint?: string;
+      /** For a pause: what `resume --accept` accepts, and the override that covers all findings of that kind. */
+      readonly accept?: Pick<Acceptance, 'override' | 'findings'>;
       readonly nodes: Readonly<Record<string, NodeProgress>>;
       readonly seconds: number;
       /** The part of `seconds` spent waiting for the cluster; the rest is rabbitctl's own time. */
@@ -104,6 +108,7 @@ export interface RunResult {
   readonly node?: string;
   readonly message: string;
   readonly hint?: string;
+  readonly accept?: Pick<Acceptance, 'override' | 'findings'>;
   readonly afterwards?: FaultTolerance;
   /** Seconds spent waiting for the cluster, if the run has started. */
   readonly waited?: number;

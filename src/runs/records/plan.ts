@@ -84,6 +84,8 @@ export interface Plan {
   readonly way?: Way;
   /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
   readonly putStamp?: string;
+  /** The findings that `resume --accept` has accepted. */
+  readonly accepted?: readonly string[];
   /** Extra lines shown before the confirmation prompt. */
   readonly details?: readonly string[];
 }

@@ -3,6 +3,7 @@ import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
 import { commandToType } from '../../text/advice.js';
+import { isAccepted } from '../engine/consent.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
 import { isMachineFailure } from '../nodes/unreachable.js';
@@ -60,14 +61,14 @@ export class LagWait {
   /** The override ends a wait only if nothing is left that can be measured. */
   #unmeasured(reason: string, advice = ''): undefined {
     const { engine, member, warn } = this.context;
-    if (++this.#blindPolls < maxBlindPolls || !engine.plan.options.overrides.includes('unavailable-queues')) {
-      throw new CheckFailed(reason, {
-        node: member.name,
-        hint: advice.trim(),
-        accept: { override: 'unavailable-queues', lead: 'To continue without this measurement' },
-      });
-    }
-    warn(`not checked whether all replicas have caught up: ${reason} (overridden by --allow-unavailable-queues)`);
+    const findings = [
+      `the lag of the replicas on ${this.tracker.node.name} cannot be measured in the steps for ${member.name}`,
+    ];
+    const accept = { override: 'unavailable-queues', findings, lead: 'To continue without this measurement' };
+    if (++this.#blindPolls < maxBlindPolls || !isAccepted(engine, accept))
+      throw new CheckFailed(reason, { node: member.name, hint: advice.trim(), accept });
+    const by = engine.plan.options.overrides.includes('unavailable-queues') ? '--allow-unavailable-queues' : '--accept';
+    warn(`not checked whether all replicas have caught up: ${reason} (overridden by ${by})`);
     this.#isOverridden = true;
     return undefined;
   }

@@ -3,6 +3,7 @@ import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import { commandToType } from '../../text/advice.js';
 import { pluginChangesBetween } from '../../versions/config-rules.js';
+import { isAccepted } from '../engine/consent.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 
@@ -17,11 +18,12 @@ export const comparePlugins: Step = {
     if (loss === 'none') return;
     if (loss === 'not in the plan')
       return context.warn('its plugins and listeners were not compared: the plan does not have those from before');
-    if (!engine.plan.options.overrides.includes('lost-plugins')) {
-      const accept = { override: 'lost-plugins', lead: 'To accept that, also on the remaining nodes' };
+    const consent = { override: 'lost-plugins', findings: [loss.message] };
+    if (!isAccepted(engine, consent)) {
+      const accept = { ...consent, lead: 'To accept that for this node' };
       throw new CheckFailed(loss.message, { node: member.name, hint: loss.hint ?? '', accept });
     }
-    engine.emit({ event: 'override', override: 'lost-plugins', message: `accepted that ${loss.message}` });
+    engine.emit({ event: 'override', ...consent, message: `accepted that ${loss.message}` });
   },
 };
 

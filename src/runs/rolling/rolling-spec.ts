@@ -15,6 +15,7 @@ export const rollingSpec = {
       'small-disk',
       'node-cleanup',
       'boot-definitions',
+      'deprecated-features',
       'refused-clients',
       'silent-clients',
       'lost-consumers',

@@ -1,5 +1,8 @@
 import { withoutQueues } from '../../checks/survey/baseline.js';
 import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
+import { lines } from '../../text/advice.js';
+import { andMore } from '../../text/first-few.js';
+import type { Consent } from '../engine/consent.js';
 import type { Engine } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { type OperationFlags, overridesOf } from '../options/operation-flags.js';
@@ -7,7 +10,12 @@ import type { RunEvent } from '../records/event.js';
 import type { Plan } from '../records/plan.js';
 
 /** The run options that `resume` and `abort` may change. */
-export type ChangedOptions = Pick<RunOptions, 'timeouts' | 'overrides'>;
+export interface ChangedOptions extends Pick<RunOptions, 'timeouts' | 'overrides'> {
+  /** --accept was given. */
+  readonly accepts?: boolean;
+  /** What it accepts, once the run is found. */
+  readonly consent?: Consent | undefined;
+}
 
 export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
 
@@ -15,11 +23,12 @@ export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
 export const changedOptionsOf = (flags: OperationFlags): ChangedOptions => ({
   timeouts: flags['state-timeout'] ?? {},
   overrides: overridesOf(flags),
+  accepts: flags.accept === true,
 });
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
 export function ignoredOnResume({ resumeReads = [] }: OperationSpec, given: readonly string[]): readonly string[] {
-  const read = ['state-timeout', 'take-over', 'detailed-exit-codes', 'progress', ...resumeReads];
+  const read = ['state-timeout', 'accept', 'take-over', 'detailed-exit-codes', 'progress', ...resumeReads];
   return given.filter((name) => !read.includes(name) && !name.startsWith('allow-')).map((name) => `--${name}`);
 }
 
@@ -31,14 +40,19 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], chan
   const { options } = plan;
   const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
   const journaled = events.flatMap((event) =>
-    event.event === 'override' && event.queues === undefined ? [event.override as Override] : [],
+    event.event === 'override' && (event.queues ?? event.findings) === undefined ? [event.override as Override] : [],
   );
   // What an earlier `resume` allowed for one hop must not cover the later ones. The run of that hop has kept it.
   const overrides = plan.way?.overrides ?? [...options.overrides, ...journaled];
   const accepted = events.flatMap((event) => (event.event === 'override' ? (event.queues ?? []) : []));
   const gone = accepted.map(({ vhost, name }) => `${vhost}\0${name}`);
+  const earlier = plan.way
+    ? []
+    : [plan.accepted, ...events.map((one) => (one.event === 'override' ? one.findings : []))];
+  const findings = [...new Set([...earlier, changed.consent?.findings].flatMap((some) => some ?? []))];
   return {
     ...plan,
+    ...((findings.length > 0 || plan.accepted) && { accepted: findings }),
     ...(plan.baseline !== undefined && { baseline: withoutQueues(plan.baseline, gone) }),
     options: {
       ...options,
@@ -49,12 +63,26 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], chan
 }
 
 /** Journals the changed options for later calls of `resume`. */
-export function journalChangedOptions(engine: Engine, { timeouts, overrides }: ChangedOptions): void {
+export function journalChangedOptions(engine: Engine, { timeouts, overrides, accepts, consent }: ChangedOptions): void {
   const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
   if (limits.length > 0) {
     engine.emit({ event: 'note', message: `--state-timeout ${limits.join(',')} was given to resume`, timeouts });
   }
   for (const override of overrides) {
     engine.emit({ event: 'override', override, message: `--allow-${override} was given to resume` });
+  }
+  if (consent !== undefined) {
+    const { override, findings } = consent;
+    const shown = [...findings.slice(0, 10).map((one) => `  ${one}`), ...andMore(findings.length - 10, '  ')];
+    engine.emit({
+      event: 'override',
+      override,
+      findings,
+      message: lines('resume --accept accepts only this:', ...shown),
+    });
+  } else if (accepts) {
+    const message =
+      '--accept accepts nothing, because the last pause that this machine has recorded offered nothing to accept. The run checks again, and pauses for what it finds.';
+    engine.emit({ event: 'warning', message });
   }
 }

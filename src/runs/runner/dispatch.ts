@@ -3,7 +3,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { commandOf, type RunKind, stopsCluster, stopsNoNode, titleOfKind } from '../../cluster/runs/run-kind.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isFullName } from '../../config/addresses.js';
-import { CheckFailed } from '../../errors.js';
+import { CheckFailed, UsageError } from '../../errors.js';
 import type { StreamColours } from '../../format/colours.js';
 import { shorten } from '../../format/prose.js';
 import type { Result, Sink } from '../../format/result.js';
@@ -43,7 +43,7 @@ export interface OperationInput {
     readonly 'to-amqp-url'?: string | undefined;
     readonly 'take-over': boolean;
     readonly 'detailed-exit-codes': boolean;
-  } & Pick<OperationFlags, 'state-timeout' | 'trial' | `allow-${string}`>;
+  } & Pick<OperationFlags, 'state-timeout' | 'trial' | 'accept' | `allow-${string}`>;
   readonly givenOptions: readonly string[];
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
@@ -92,6 +92,10 @@ export function operation(
 ): Result {
   const { kind } = spec;
   const { action = 'run', run } = input.args;
+  if (input.flags.accept && action !== 'resume')
+    throw new UsageError('--accept works only with resume, because it accepts the findings of the last pause', {
+      hint: 'Repeat the command without --accept. A blocker or an abort names its --allow-… option, if it has one.',
+    });
   if (action === 'history')
     return history(
       consoleOf(kind, input, () => {}),

@@ -171,5 +171,6 @@ async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
     error,
     ...(error.node !== undefined && { node: error.node }),
     ...(hint !== '' && { hint }),
+    ...(error.accept && { accept: { override: error.accept.override, findings: error.accept.findings } }),
   };
 }

@@ -10,6 +10,8 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
+import { lines } from '../../text/advice.js';
+import { consentTo, lastOffer, liftAccepted } from '../engine/consent.js';
 import { type Engine, Paused, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
@@ -18,7 +20,7 @@ import { isPlanMissing } from '../lock/run-lock.js';
 import { checkEndedLinks } from '../preflight/ended-links.js';
 import { blockersIn, planText } from '../progress/plan-text.js';
 import { type RunResult, verdictEvent } from '../records/event.js';
-import { newRunId } from '../records/journal.js';
+import { newRunId, recordedRuns } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
 import { planAbort, rollBackAndRelease } from './abort-run.js';
 import type { ChangedOptions } from './changed-options.js';
@@ -32,34 +34,38 @@ export interface NewPart {
   /** The state of the way, and the seconds for which it waits for blockers to pass. */
   readonly state: ClusterState;
   readonly timeout: number;
+  /** The findings that `resume --accept` has accepted for this step. */
+  readonly accepted: Plan['accepted'];
   /** Compares the plan of the part with what the operator has confirmed. */
   readonly compare?: (plan: Plan) => readonly Verdict[];
 }
 
 /** Checks, prints and executes a part without asking. Throws Locked, and the errors of its survey. */
 export async function startPart(whole: Engine, part: NewPart): Promise<RunResult> {
-  const { cluster, options } = part;
+  const { cluster, options, accepted } = part;
+  const lift = (verdict: Verdict) => liftAccepted(accepted, verdict);
   const spec = partSpec(whole.spec, options.kind);
   const runNodes = await spec.nodes(cluster, options);
   const checked = await planWhenSettled(whole, part, async () => {
     const found = await spec.procedure.plan(cluster, runNodes, options);
     const ofLinks = await checkEndedLinks(cluster, spec, runNodes, found.plan);
-    return { ...found, verdicts: [...found.verdicts, ...ofLinks, ...(part.compare?.(found.plan) ?? [])] };
+    return { ...found, verdicts: [...found.verdicts, ...ofLinks, ...(part.compare?.(found.plan) ?? [])].map(lift) };
   });
-  const { plan } = checked;
+  const plan = { ...checked.plan, ...(accepted?.length && { accepted }) };
   const { tryPlan } = spec.procedure;
   const tries = tryPlan !== undefined && !checked.verdicts.some(isBlocker);
   const tried = tries ? await whole.withConsole((console) => tryPlan(console, runNodes, plan)) : [];
-  const verdicts = [...checked.verdicts, ...tried];
+  const verdicts = [...checked.verdicts, ...tried.map(lift)];
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
     for (const verdict of verdicts.filter(isBlocker)) whole.emit(verdictEvent(verdict));
-    const overrides = verdicts.filter(isBlocker).flatMap(({ override }) => override ?? []);
-    const hint = [
+    const accept = consentTo(verdicts);
+    const hint = lines(
       'This step has changed nothing. Remove the blockers above and resume, which repeats the checks.',
-      ...(overrides.length > 0 ? [`To override blockers for this step only: ${whole.commands(overrides).resume}`] : []),
-    ];
-    return { outcome: 'blocked', message: `the checks found ${counted(blockers, 'blocker')}`, hint: hint.join('\n') };
+      accept && `To accept the blockers that have an override, for this step only: ${whole.commands('accept').resume}`,
+    );
+    const message = `the checks found ${counted(blockers, 'blocker')}`;
+    return { outcome: 'blocked', message, hint, ...(accept && { accept }) };
   }
   if (nothingToDo(plan)) return { outcome: 'nothing-to-do', message: 'it is already done' };
   await whole.lock.check();
@@ -124,10 +130,12 @@ export async function planPartAbort(whole: Engine, held: LockRecord, cluster: Cl
 }
 
 /** The process has the lock of the whole, so it may take over the part, unless another process is working on that. */
-async function findPart({ plan, spec }: Engine, console: RunConsole, held: LockRecord) {
+async function findPart({ plan, spec, run }: Engine, console: RunConsole, held: LockRecord) {
+  const ofWhole = lastOffer(recordedRuns(console.stateDirectory).find((one) => one.run === run)?.events ?? []);
   const { timeouts, overrides } = plan.options;
   const changed: ChangedOptions = {
     timeouts,
+    consent: plan.accepted?.length ? ofWhole : undefined,
     overrides: overrides.filter((one) => !plan.way?.overrides.includes(one)),
   };
   return { ...(await findResumableRun(console, partSpec(spec, held.kind), true, changed)), changed };

@@ -4,6 +4,7 @@ import { CheckFailed, Interrupted, Locked } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { commandHere, commandInSh, commandToType } from '../../text/advice.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
+import { type Consent, lastOffer } from '../engine/consent.js';
 import type { Engine, RunConsole } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { lockedBy } from '../lock/run-lock.js';
@@ -30,6 +31,8 @@ export interface ResumableRun {
   readonly programs?: readonly string[];
   /** Describes the local paths of another system that `plan` has replaced. */
   readonly moved?: readonly string[];
+  /** What `resume --accept` accepts. `plan` includes it. */
+  readonly consent?: Consent | undefined;
 }
 
 /**
@@ -47,10 +50,10 @@ export async function findResumableRun(
   const { names, held } = await spec.lock.read(cluster);
   const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) => {
     if (recorded !== undefined) refuseNewerNotes(stateDirectory, recorded.run, plan);
-    return withLocalPaths(
-      spec,
-      withChangedOptions(withProgress(plan, recorded, lock), recorded?.events ?? [], changed),
-    );
+    const events = recorded?.events ?? [];
+    const consent = changed.accepts ? lastOffer(events) : changed.consent;
+    const updated = withChangedOptions(withProgress(plan, recorded, lock), events, { ...changed, consent });
+    return { ...withLocalPaths(spec, updated), consent };
   };
   if (held === undefined) {
     if (adopted !== undefined) return { spec, run: newRunId(console.clock.now()), plan: adopted };
@@ -64,7 +67,7 @@ export async function findResumableRun(
   const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
   if (takeOver) await assertOwnerGone(console, spec, held);
-  const { plan, moved } = updatePlan(
+  const { plan, moved, consent } = updatePlan(
     recorded?.plan ?? (await spec.lock.readPlan(console.cluster, held)),
     recorded,
     held,
@@ -74,6 +77,7 @@ export async function findResumableRun(
     run: held.run,
     plan,
     moved,
+    consent,
     ...(recorded === undefined && { programs: describePrograms(spec, plan) }),
   };
 }

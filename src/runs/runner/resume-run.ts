@@ -69,7 +69,7 @@ export async function continueRun(
       notePrograms(engine, found);
       for (const verdict of folderVerdicts(plan.options, console.stateDirectory))
         engine.emit({ event: 'warning', message: messageOf(verdict) });
-      journalChangedOptions(engine, changed);
+      journalChangedOptions(engine, { ...changed, consent: found.consent });
       announceStart(engine, true);
     } catch (error) {
       throw await giveLockBack(engine, error, true);

@@ -13,6 +13,7 @@ import { CheckFailed, CliError } from '../../errors.js';
 import { writingFile } from '../../system/file-error.js';
 import { makePrivateDirectory } from '../../system/make-folder.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
+import { isAccepted } from '../engine/consent.js';
 import { type Engine, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
@@ -24,15 +25,20 @@ export async function stagePackages(engine: Engine): Promise<void> {
   await runClusterState(engine, 'stage', async (timeout) => {
     const stage = ({ member, node }: (typeof nodes)[number]) =>
       member.packages.stage(node.candidate ?? '', timeout * 1000, node.erlang);
-    const { parallelStage, overrides } = engine.plan.options;
+    const { parallelStage } = engine.plan.options;
     const gone = await engine.stopwatch.waiting(() => mapSideBySide(nodes, stage, parallelStage));
     const lacks = nodes.flatMap(({ node }, index) => describeLack(node, gone[index]?.names ?? []) ?? []);
     if (lacks.length === 0) return;
     const message = `a rollback would fail, because installed packages cannot be downloaded again:\n${lacks.join('\n')}`;
-    if (overrides.includes('no-way-back')) return engine.emit({ event: 'warning', message });
+    const accept = {
+      override: 'no-way-back',
+      findings: lacks.map((line) => line.trim()),
+      lead: 'To upgrade without a rollback',
+    };
+    if (isAccepted(engine, accept)) return engine.emit({ event: 'warning', message });
     throw new CheckFailed(message, {
       hint: `${[...new Set(gone.flatMap((one) => one?.advice ?? []))].join('\n')} Then resume.`,
-      accept: { override: 'no-way-back', lead: 'To upgrade without a way back' },
+      accept,
     });
   });
 }

@@ -7,7 +7,8 @@ import { retainedLoss } from '../../checks/preflight/khepri.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
-import { allowsUnreachedNode, type Engine } from '../engine/engine.js';
+import { isAccepted } from '../engine/consent.js';
+import type { Engine } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 import { flagNote } from '../records/event.js';
 import { mendOldQueues } from './mend-old-queues.js';
@@ -55,9 +56,14 @@ async function enableKhepri(engine: Engine, timeout: number, options: FlagOption
   if (!(await isAllowed())) return;
   if (!options.khepri && !(asks && (await engine.confirm(khepriQuestion)))) return adviseFlags(engine, names);
   const [loss] = engine.plan.options.overrides.includes('retained-loss') ? [] : await retainedLoss(engine.members);
-  if (loss !== undefined) {
+  const accept = {
+    override: 'retained-loss',
+    findings: ["khepri_db deletes MQTT's retained messages"],
+    lead: 'To accept the loss',
+  };
+  if (loss !== undefined && !isAccepted(engine, accept)) {
     if (!options.khepri) return warnLeftDisabled(engine, names, `The reason: ${messageOf(loss)}`);
-    throw new CheckFailed(messageOf(loss), { accept: { override: 'retained-loss', lead: 'To accept the loss' } });
+    throw new CheckFailed(messageOf(loss), { accept });
   }
   await noteFlows(engine, 'the change to Khepri');
   // The question and the count may have taken long.
@@ -87,11 +93,14 @@ async function membersAllow(
   const isDemanded =
     options.khepri || (options.featureFlags === 'enable' && names.some((name) => name !== 'khepri_db'));
   // A member may return during a pause, but no other upgrade can run then.
-  const awaitsMember = members.some(({ version }) => !version) && !allowsUnreachedNode(engine);
+  const findings = members.flatMap(({ name, version }) =>
+    version ? [] : `feature flags stay disabled, because ${name} does not answer`,
+  );
+  const accept = { override: 'unreached-node', findings, lead: 'To leave the flags off' };
+  const awaitsMember = findings.length > 0 && !isAccepted(engine, accept);
   const message = `${names.join(', ')} cannot be enabled now: ${obstacle}`;
   if (isDemanded && isNeededByWay(engine, options)) throw new CheckFailed(message);
-  if (isDemanded && awaitsMember)
-    throw new CheckFailed(message, { accept: { override: 'unreached-node', lead: 'To leave the flags off' } });
+  if (isDemanded && awaitsMember) throw new CheckFailed(message, { accept });
   warnLeftDisabled(engine, names, `The reason: ${obstacle}`);
   return false;
 }

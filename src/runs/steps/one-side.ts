@@ -3,6 +3,7 @@ import { joinNames } from '../../checks/finding.js';
 import { readMemberView } from '../../cluster/member-states.js';
 import { mayRunApart } from '../../cluster/other-sides.js';
 import { asUnknown, CheckFailed, NotPermitted, Unavailable } from '../../errors.js';
+import { isAccepted } from '../engine/consent.js';
 import type { Engine } from '../engine/engine.js';
 import type { Plan } from '../records/plan.js';
 
@@ -18,10 +19,16 @@ export async function demandOneSide({ cluster, plan, signal }: Engine, ignored =
   if (view === undefined) throw new Unavailable('the cluster does not tell which members run');
   const missing = view.missing.filter((name) => !ignored.includes(name));
   const apart = [...new Set([...(view.split ?? []), ...(await mayRunApart(cluster, missing))])];
-  if (apart.length === 0) return;
+  const findings = apart.map((name) => `${name} may be running in another partition`);
+  const accept = {
+    override: 'lost-changes',
+    findings,
+    lead: 'If you are certain that no member runs in another partition',
+  };
+  if (apart.length === 0 || isAccepted({ plan }, accept)) return;
   throw new CheckFailed(`${joinNames(apart)} may run apart, so the end of a partition could undo this run`, {
     hint: 'Go on when all members are together again. Mirrored queues lose what they get on the side that loses.',
-    accept: { override: 'lost-changes', lead: 'If you are certain that no member runs apart' },
+    accept,
   });
 }
 

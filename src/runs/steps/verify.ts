@@ -12,6 +12,7 @@ import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.
 import { counted } from '../../format/prose.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
 import { commandToType } from '../../text/advice.js';
+import { isAccepted } from '../engine/consent.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 import { verdictEvent } from '../records/event.js';
@@ -29,16 +30,16 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
   const graceMs = Math.min(missingGraceMs, timeout * 500);
   let before = engine.plan.baseline;
   let now: Baseline | undefined;
-  let missing: string | undefined;
+  let missing: readonly string[] = [];
   let since = clock.now();
   const settled = async () => {
     // Fails if any node does not answer, even one whose turn ended long ago.
     now = await takeBaselineWithoutCount(engine.cluster, engine.members);
     if (before === undefined) return true;
     const gone = missingQueues(before, now);
-    if (gone.join() !== missing) since = clock.now();
-    missing = gone.join();
-    if (gone.length > 0 && clock.now() - since >= graceMs && (await isAccepted(engine, gone))) {
+    if (gone.join() !== missing.join()) since = clock.now();
+    missing = gone;
+    if (gone.length > 0 && clock.now() - since >= graceMs && (await areDeletedOnPurpose(engine, gone))) {
       before = withoutQueues(before, gone);
     }
     const blocker = compareBaseline(before, now).find(({ level }) => level === 'blocker');
@@ -81,30 +82,35 @@ async function countSettled(engine: Engine, before: Baseline, now: Baseline): Pr
  * Whether the option or the user's answer accepts the missing queues. Journals this for a later `resume`. Throws Paused
  * if the user declines.
  */
-async function isAccepted(engine: Engine, gone: readonly string[]): Promise<boolean> {
-  const queues = gone.map((identity) => {
-    const [vhost = '', name = ''] = identity.split('\0');
-    return { vhost, name };
-  });
+async function areDeletedOnPurpose(engine: Engine, gone: readonly string[]): Promise<boolean> {
+  const queues = gone.map(queueOf);
   const names = joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));
-  if (!engine.plan.options.overrides.includes('missing-queues')) {
+  if (!isAccepted(engine, consentTo(gone))) {
     if (!engine.person) return false;
     const question = `These queues existed before the run and are now missing: ${names}\nAccept them as deleted on purpose?`;
     if (!(await engine.confirm(question)))
-      throw new Paused('verify', `queues that existed before are missing: ${names}`, acceptance(names));
+      throw new Paused('verify', `queues that existed before are missing: ${names}`, acceptance(gone));
   }
   const message = `accepted that these queues were deleted: ${names}`;
   engine.emit({ event: 'override', override: 'missing-queues', message, queues });
   return true;
 }
 
-function interrupted(reason: string, missing: string | undefined): Interrupted {
+function interrupted(reason: string, missing: readonly string[]): Interrupted {
   return new Interrupted(`interrupted in verify: ${reason}`, acceptance(missing));
 }
 
-function acceptance(missing: string | undefined): ErrorFacts {
-  if (missing === undefined || missing === '') return {};
-  return { accept: { override: 'missing-queues', lead: 'If these queues were deleted on purpose' } };
+const acceptance = (missing: readonly string[]): ErrorFacts =>
+  missing.length === 0 ? {} : { accept: { ...consentTo(missing), lead: 'If these queues were deleted on purpose' } };
+
+const consentTo = (missing: readonly string[]) => ({
+  override: 'missing-queues',
+  findings: missing.map(queueOf).map(({ vhost, name }) => `queue ${queueName(vhost, name)} is missing`),
+});
+
+function queueOf(identity: string) {
+  const [vhost = '', name = ''] = identity.split('\0');
+  return { vhost, name };
 }
 
 const checkQueues = () =>

@@ -15,7 +15,9 @@ import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { replacesQueues } from '../../cluster/runs/run-kind.js';
 import { asUnknown, CliError, Interrupted } from '../../errors.js';
+import { visible } from '../../format/visible.js';
 import { lines } from '../../text/advice.js';
+import { isAccepted } from '../engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { verdictEvent } from '../records/event.js';
 import { type CountedRefusal, countRefusal } from '../records/outages.js';
@@ -63,7 +65,7 @@ export async function watchApplications(engine: Engine): Promise<void> {
   if (seen.awaited !== undefined)
     await runClusterState(engine, 'watch-clients', (timeout) => stopwatch.waiting(() => wait(timeout)), false);
   const { notes, usage, refusals, repeated, current } = seen;
-  const pauses = repeated.length > 0 && !engine.plan.options.overrides.includes('refused-clients');
+  const pauses = repeated.length > 0 && !isAccepted(engine, consentTo(repeated));
   const accepted = pauses ? [] : repeated;
   if (notes.pausedFor !== undefined && repeated.length === 0) {
     const message = `the run has not seen these refusals again; check that their clients still run:\n${notes.pausedFor}`;
@@ -79,7 +81,7 @@ export async function watchApplications(engine: Engine): Promise<void> {
   });
   if (accepted.length > 0) {
     const message = `accepted that clients are refused:\n${refusalsText(accepted)}`;
-    engine.emit({ event: 'override', override: 'refused-clients', message });
+    engine.emit({ event: 'override', ...consentTo(accepted), message });
   }
   report(engine, [
     ...refusalWarnings(pauses ? [] : current),
@@ -87,9 +89,24 @@ export async function watchApplications(engine: Engine): Promise<void> {
     ...unreadWarnings(unread),
   ]);
   if (pauses) throw refusedClients(engine, repeated);
-  const isAccepted = engine.plan.options.overrides.includes('refused-clients');
-  await watchFlows(engine, stepEnded, isAccepted ? current : []);
+  await watchFlows(
+    engine,
+    stepEnded,
+    current.filter((one) => isAccepted(engine, consentTo([one]))),
+  );
 }
+
+/** The key has the user, the virtual host, the reply code and what was refused. */
+const consentTo = (refusals: readonly Refusal[]) => ({
+  override: 'refused-clients',
+  findings: refusals.map(
+    ({ key }) =>
+      `refused: ${(JSON.parse(key) as unknown[])
+        .filter(Boolean)
+        .map((one) => visible(String(one)))
+        .join(', ')}`,
+  ),
+});
 
 /** Adds the latest refusals to those that the last lines report, and notes whether their clients are back. */
 async function countRefusals(
@@ -222,6 +239,6 @@ function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusa
   const hint = [`Remove the cause, then resume. If that takes a restart, ${order}`, ...refusalAdvice(refusals)];
   return new Paused('watch-clients', `clients are refused that were not refused before:\n${refusalsText(refusals)}`, {
     hint: hint.join('\n'),
-    accept: { override: 'refused-clients', lead: 'To accept the refusals' },
+    accept: { ...consentTo(refusals), lead: 'To accept these refusals' },
   });
 }

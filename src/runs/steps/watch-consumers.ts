@@ -16,6 +16,7 @@ import {
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../../errors.js';
 import { andMore } from '../../text/first-few.js';
+import { isAccepted } from '../engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { consumersFile, readNotes, writeNotes } from './application-notes.js';
@@ -27,6 +28,7 @@ import {
   sparedText,
   type Watch,
 } from './reconnect-consumers.js';
+import { lostConsumerFinding } from './watch-flows.js';
 
 /** Stored beside the journal. After `reconnected`, it has only the consumers that did not come back by themselves. */
 interface ConsumerNotes extends Exposure {
@@ -80,7 +82,7 @@ export async function reconnectConsumers(engine: Engine, report: Watch['report']
 
 /** Waits for the consumers that the stop of `node`, or any stop, has cancelled. Throws Paused if a queue stays without one, unless the operator accepts that. */
 export async function watchConsumers(engine: Engine, node?: string): Promise<void> {
-  const { cluster, clock, signal, plan, stopwatch } = engine;
+  const { cluster, clock, signal, stopwatch } = engine;
   const noted = readNotes<ConsumerNotes>(fileOf(engine));
   if (noted === undefined || noted.stage === 'drain' || noted.node !== (node ?? noted.node)) return;
   const report = (reason: string) => engine.emit({ event: 'waiting', state: 'watch-clients', reason });
@@ -92,13 +94,15 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
     const lost = stillMissing(notes.consumers, await listLiveConsumers(cluster.api, notes.consumers), 'none');
     if (lost.length > 0) {
       const message = `the stop of ${notes.node} cancelled consumers that have not come back:\n${await lostText(engine, lost)}`;
-      if (!plan.options.overrides.includes('lost-consumers')) {
+      const findings = [...new Set(lost.map((one) => lostConsumerFinding(one, `the stop of ${notes.node}`)))];
+      const consent = { override: 'lost-consumers', findings };
+      if (!isAccepted(engine, consent)) {
         throw new Paused('watch-clients', message, {
           hint: 'Restart these applications, then resume.',
-          accept: { override: 'lost-consumers', lead: 'To accept lost consumers, also on the remaining nodes' },
+          accept: { ...consent, lead: 'To accept these lost consumers' },
         });
       }
-      engine.emit({ event: 'override', override: 'lost-consumers', message: `accepted that ${message}` });
+      engine.emit({ event: 'override', ...consent, message: `accepted that ${message}` });
     }
     save(engine, undefined, 'reconnected');
   });

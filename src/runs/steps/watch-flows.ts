@@ -15,10 +15,11 @@ import {
   workerKeys,
 } from '../../checks/applications/steady-flows.js';
 import { readClusterFlow, readStatisticsInterval, type Window } from '../../checks/facts/flows.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, queueName } from '../../checks/finding.js';
 import { CliError, Interrupted } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { andMore } from '../../text/first-few.js';
+import { wasNamed } from '../engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { lastMessageText } from '../progress/outage-text.js';
 import { silencesOf } from '../records/outages.js';
@@ -131,9 +132,16 @@ export async function watchFlows(
   const accepts = plan.options.overrides.includes('silent-clients');
   const returned = new Set<string>();
   let seen = await look(engine, { ...stored, open }, returned);
+  const step = open?.step ?? 'the last step';
+  const findingOf = (flow: WatchedFlow) =>
+    `${flowTitle(flow)} ${seen.failure === undefined ? 'has stopped' : 'cannot be measured'} after ${step}`;
   const awaited = () => {
-    const hasCause = acceptedCauses(engine, refused, seen);
-    const isAccepted = ({ status }: WatchedFlow) => status === 'accepted' || (accepts && status === 'silent');
+    const hasCause = acceptedCauses(engine, step, refused, seen);
+    // Consent to a flow that could not be measured does not cover its silence.
+    const isAccepted = (flow: WatchedFlow) =>
+      flow.status === 'accepted'
+        ? accepts || !flow.isUnmeasured || seen.failure !== undefined
+        : flow.status === 'silent' && (accepts || wasNamed(plan.accepted, findingOf(flow)));
     return seen.silent.filter((flow) => !isAccepted(flow) && !hasCause(flow));
   };
   const wait = async (timeout: number) => {
@@ -158,7 +166,7 @@ export async function watchFlows(
   const isTelling = (flow: WatchedFlow) => flow.silentMs > 0 || flow.isBacklog || workers.has(keyOf(flow));
   const kept = flows.filter((flow) => isWatched(flow) || (isTelling(flow) && !flow.mayChangeName));
   saveFlowNotes(engine, { ...seen.notes, flows: kept, ...(blocking.size === 0 && judged()) });
-  const problem = `messages that flowed steadily before ${open?.step ?? 'the last step'} ${seen.failure ?? 'do not flow again'}`;
+  const problem = `messages that flowed steadily before ${step} ${seen.failure ?? 'do not flow again'}`;
   const changed = flows.filter(({ status }, at) => status === 'accepted' && stored.flows[at]?.status !== 'accepted');
   if (changed.length > 0) {
     const message = `accepted that ${problem}:\n${silentText(changed, flows)}`;
@@ -169,7 +177,11 @@ export async function watchFlows(
   if (unaccepted.length === 0) return;
   throw new Paused('watch-clients', `${problem}:\n${silentText(unaccepted, flows)}`, {
     hint: `Check these applications, restart them if they hang, then resume. For what the nodes know: ${commandToType('doctor')}`,
-    accept: { override: 'silent-clients', lead: 'To accept silent applications' },
+    accept: {
+      override: 'silent-clients',
+      findings: unaccepted.map(findingOf),
+      lead: 'To accept these silent applications',
+    },
   });
 }
 
@@ -181,6 +193,18 @@ function silentText(silent: readonly WatchedFlow[], all: readonly WatchedFlow[])
 }
 
 const subjectOf = ({ user, queue }: WatchedFlow): string => (queue === undefined ? `user ${user}` : `queue ${queue}`);
+
+function flowTitle({ vhost, direction, queue, user = '' }: WatchedFlow): string {
+  if (queue !== undefined)
+    return `${direction === 'publish' ? 'publishing to' : 'consuming from'} queue ${queueName(vhost, queue)}`;
+  return `${direction === 'publish' ? 'publishing' : 'consuming'} by user ${queueName(vhost, user)}`;
+}
+
+/** Consent to this finding also covers the silence of the queue's consumers. */
+export const lostConsumerFinding = (
+  { vhost, queue = '' }: { vhost: string; queue?: string | undefined },
+  step: string,
+): string => `queue ${queueName(vhost, queue)} has no consumer after ${step}`;
 
 /** If the cluster does not answer, no flow counts as back. `returned` collects the keys of those that have flowed. */
 async function look(engine: Engine, before: FlowNotes, returned: Set<string>) {
@@ -215,6 +239,7 @@ async function look(engine: Engine, before: FlowNotes, returned: Set<string>) {
 /** Returns a test for the flows whose silence follows from lost consumers or refusals that the operator has accepted. */
 function acceptedCauses(
   { plan }: Engine,
+  step: string,
   refused: readonly Refusal[],
   { silent, now }: Awaited<ReturnType<typeof look>>,
 ) {
@@ -222,10 +247,11 @@ function acceptedCauses(
     refused.some((one) => (one.vhost ?? vhost) === vhost && clients.some(({ user }) => user === one.user));
   const publishers = silent.filter((flow) => flow.direction === 'publish' && isRefused(flow));
   const vhosts = new Set(publishers.map(({ vhost }) => vhost));
-  const mayLose = plan.options.overrides.includes('lost-consumers');
+  const mayLose = (flow: WatchedFlow) =>
+    plan.options.overrides.includes('lost-consumers') || wasNamed(plan.accepted, lostConsumerFinding(flow, step));
   return (flow: WatchedFlow): boolean =>
     isRefused(flow) ||
     (flow.direction === 'publish'
       ? flow.queue !== undefined && vhosts.has(flow.vhost)
-      : mayLose && now !== undefined && !now.flows.get(keyOf(flow))?.clients.length);
+      : mayLose(flow) && now !== undefined && !now.flows.get(keyOf(flow))?.clients.length);
 }

@@ -1,9 +1,14 @@
+import { getOverview } from '../../api/overview.js';
 import { messageOf } from '../../checks/finding.js';
+import { findBootRefusals } from '../../checks/preflight/boot-refusals.js';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
 import type { Node } from '../../cluster/cluster.js';
 import { defaultTimeouts } from '../../cluster/runs/state-name.js';
-import { CheckFailed, DataError, Interrupted, Unavailable } from '../../errors.js';
+import { CheckFailed, CliError, DataError, Interrupted, Unavailable } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';
 import { runAsRoot } from '../../ssh/sudo.js';
+import { settingsOf } from '../../versions/config-settings.js';
 import { agent, type DefinitionStep, parseReport, printSteps } from './agent.js';
 import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.js';
 import { noteIfBusy } from './busy-machine.js';
@@ -106,12 +111,15 @@ interface CheckConfigInput {
  */
 export async function checkConfig({ node, flags, signal, outputFormat, note }: CheckConfigInput): Promise<Result> {
   const seconds = Math.min(flags.timeout ?? defaultTimeouts.trial, longestSeconds);
-  const { boots, findings } = await runTrial(node, {
+  const { boots, findings: ofTrial } = await runTrial(node, {
     steps: [],
     seconds,
     signal,
     note: (line) => note(`${node.name}: ${line}`),
   }).catch(explainInterruption);
+  const ofCluster = boots === true ? await refusalsOfCluster(node) : [];
+  const isRefused = ofCluster.some(({ level }) => level === 'blocker');
+  const findings = isRefused ? ofCluster : [...ofTrial, ...ofCluster];
   const messages = findings.map(messageOf);
   // A broker may boot and then stop.
   const fails = findings.some(({ level }) => level === 'blocker');
@@ -122,6 +130,19 @@ export async function checkConfig({ node, flags, signal, outputFormat, note }: C
   const [problem, ...details] = messages.join('\n').split('\n');
   const facts = { node: node.name, ...(details.length > 0 && { hint: details.join('\n') }) };
   throw new (fails ? DataError : Unavailable)(`${node.name}: ${problem}`, facts);
+}
+
+/** The isolated copy does not see the cluster's data. */
+async function refusalsOfCluster(node: Node): Promise<readonly RunFinding[]> {
+  try {
+    const named = { name: node.name, node };
+    const { rabbitmq_version: version = '' } = await getOverview(node.api);
+    const settings = settingsOf(joinFiles(nextBootFiles(await readSettingsOnNode(named))));
+    return await findBootRefusals(node.api, [{ ...named, settings }], version);
+  } catch (error) {
+    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
+    return [notChecked(`whether the cluster uses a deprecated feature that these settings deny: ${error.message}`)];
+  }
 }
 
 /** Even with `--timeout infinity`, a trial ends. */

@@ -17,6 +17,7 @@ import { runAsRoot } from '../../ssh/sudo.js';
 import { seriesOf } from '../../versions/capabilities.js';
 import { isUntestedHop } from '../../versions/upgrade-path.js';
 import { verifyDefinitionsText } from '../backup-files/verify.js';
+import { consentTo, liftAccepted } from '../engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { blockersIn } from '../progress/plan-text.js';
 import { verdictEvent } from '../records/event.js';
@@ -36,14 +37,15 @@ export async function passTrial(engine: Engine): Promise<void> {
   if (engine.plan.options.trial !== true || existsSync(engine.file('definitions.json'))) return;
   await runClusterState(engine, 'trial', async () => {
     const note = (node: string, message: string) => engine.emit({ event: 'note', node, message });
-    const verdicts = await engine.stopwatch.waiting(() => trialVerdicts(engine, note));
+    const found = await engine.stopwatch.waiting(() => trialVerdicts(engine, note));
+    const verdicts = found.map((verdict) => liftAccepted(engine.plan.accepted, verdict));
     for (const verdict of verdicts) engine.emit(verdictEvent(verdict));
     const blockers = blockersIn(verdicts).length;
     if (blockers === 0) return;
-    const override = verdicts.find(({ level }) => level === 'blocker')?.override ?? 'failed-trial';
+    const consent = consentTo(verdicts);
     throw new Paused('trial', `the trial of the new version found ${counted(blockers, 'blocker')}`, {
       hint: 'The trial changed no node. Correct the faults above and resume, which repeats the trial.',
-      accept: { override, lead: 'To continue despite them' },
+      accept: consent && { ...consent, lead: 'To continue despite them' },
     });
   });
 }

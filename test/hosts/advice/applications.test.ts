@@ -61,7 +61,7 @@ withLab('trixie', 'the advice about applications', (lab) => {
     await follow([], migrate('mixed', '--pattern', '^orders'), { after: 'paused' });
     await awaitConsumers('mixed', 0);
     await follow(
-      ['list_queues --all-vhosts name consumers', 'migrate-queues resume --allow-refused-clients'],
+      ['list_queues --all-vhosts name consumers', 'migrate-queues resume --accept'],
       ['migrate-queues', 'resume', '--yes'],
       { after: 'paused' },
     );

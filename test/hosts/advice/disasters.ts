@@ -156,7 +156,7 @@ async function lostMachinesReturn(scene: IncidentScene, usesMnesia: boolean): Pr
   expect.soft(paused).toMatch(/lost-classic.*All other queues work/s);
   await expectMessages(50);
   expect.soft(await healthSays('repair-node is paused')).toContain('repair-node resume');
-  const closing = await scene.follow('repair-node resume --allow-queue-loss', paused, 0, '--yes');
+  const closing = await scene.follow('repair-node resume --accept', paused, 0, '--yes');
   for (const queue of queues) await scene.publish(survivor, queue, 100);
   await healthSays('was given up');
 

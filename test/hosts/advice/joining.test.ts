@@ -48,7 +48,7 @@ withLab('trixie', 'the advice about nodes that join', (lab) => {
     const declare = 'rabbit_amqqueue:declare(rabbit_misc:r(<<"/">>, queue, <<"early">>), true, false, [], none, <<>>)';
     await toolSays(host(2), 'eval', `${declare}, ok.`);
     await publishAll({ address: host(2).address, username: 'guest', password: 'guest' }, 'early', 1);
-    await follow('add-node resume --allow-data-loss', resume, { confirm, after: 'paused' });
+    await follow('add-node resume --accept', resume, { confirm, after: 'paused' });
     expect(await members(host(0))).toEqual(all());
   });
 

@@ -41,7 +41,7 @@ withLab('trixie', 'the advice of checks that belong to one operation', (lab) => 
     await channel.waitForConfirms();
     await awaitText(['delete-sharded-queue', 'plan', 'stuck'], 'waits for its consumers');
     const deletion = ['delete-sharded-queue', 'stuck', '--state-timeout', 'await-empty-shards=1', '--yes'];
-    await follow('delete-sharded-queue resume --allow-message-loss', deletion, { confirm, after: 'paused' });
+    await follow('delete-sharded-queue resume --accept', deletion, { confirm, after: 'paused' });
     expect(await run('list_queues', 'name')).not.toContain('stuck');
   });
 

@@ -44,7 +44,7 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
   test('a queue that was deleted during the run', async () => {
     const hook = ['--hook-on', 'node', '--hook-after', 'sudo rabbitmqctl delete_queue transient'];
     const report = restart(...hook, '--state-timeout', 'verify=4', '--yes');
-    await follow('restart-node resume --allow-missing-queues', report, { confirm, after: 'paused' });
+    await follow('restart-node resume --accept', report, { confirm, after: 'paused' });
     expect(await run('restart-node', 'status')).toContain('No restart-node of lab is in progress');
   });
 
@@ -82,7 +82,7 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
     await awaitText(['list_queues', 'name', 'messages', 'consumers'], 'long\t3\t1');
     const upgrade = ['rolling-upgrade', '--to', lab().version, '--all-at-once', '--drain-queues', '--skip-trial'];
     const report = [...upgrade, '--state-timeout', 'await-empty=1', '--yes'];
-    await follow('rolling-upgrade resume --allow-queued-messages', report, { confirm, after: 'paused' });
+    await follow('rolling-upgrade resume --accept', report, { confirm, after: 'paused' });
     expect(await run('cluster_status')).not.toContain('4.0.4');
   });
 });

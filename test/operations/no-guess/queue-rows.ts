@@ -111,16 +111,22 @@ function withQuorumSource() {
 }
 
 export const queueRows = [
-  queueRow('delete-sharded-queue deletes a shard', shard, withShard, (run) => deleteShards(shardEngine(run), false), {
-    resumed: [
-      ['it has a message', gainsMessage, /no longer known to be empty/],
-      [
-        'it has a message that its count lacks',
-        ({ answers }) => Object.assign(answers, { [`POST queues/shop/${shard.name}/get`]: () => [{}] }),
-        /no longer known to be empty/,
+  queueRow(
+    'delete-sharded-queue deletes a shard',
+    shard,
+    withShard,
+    (run) => deleteShards(shardEngine(run), () => false),
+    {
+      resumed: [
+        ['it has a message', gainsMessage, /no longer known to be empty/],
+        [
+          'it has a message that its count lacks',
+          ({ answers }) => Object.assign(answers, { [`POST queues/shop/${shard.name}/get`]: () => [{}] }),
+          /no longer known to be empty/,
+        ],
       ],
-    ],
-  }),
+    },
+  ),
   queueRow(
     'migrate-queues deletes a classic queue',
     { name: 'orders', type: 'classic', arguments: {} },

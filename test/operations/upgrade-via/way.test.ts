@@ -201,7 +201,7 @@ describe('settings and restarts', () => {
     expect(
       (await scene.useWith('run', { put: fileWith(scene, permit) }, { meanwhile: { rebalance: lose } })).code,
     ).toBe(75);
-    expect(endedOf(scene)).toContain('on purpose: rabbitctl rolling-upgrade --allow-missing-queues resume');
+    expect(endedOf(scene)).toContain('on purpose: rabbitctl rolling-upgrade resume --accept');
     const changed = { timeouts: {}, overrides: ['missing-queues'] } as const;
     expect(await scene.useWith('resume', { kind: 'restart' }, { changed })).toMatchObject({
       code: 0,

@@ -42,6 +42,11 @@ To resume:  ${commands.resume}
 To abort:   ${commands.abort}`);
 });
 
+it('shows no manual rollback while the run works', () => {
+  expect(statusText({ ...status, standing: 'at-work' }, commands, upgradeTexts)).not.toContain('apt-get');
+  expect(statusText({ ...status, standing: 'silent' }, commands, upgradeTexts)).toContain('apt-get');
+});
+
 it('says that local custom commands belong on this machine', () => {
   const local = { ...status, hasLocalCommands: true };
   expect(statusText(local, commands, upgradeTexts)).toContain(

@@ -23,7 +23,7 @@ async function withDeletedQueue(fate: Fate = {}) {
   const meanwhile = { start: () => void scene.world.queues.shift() };
   return { scene, name: lost?.name ?? '', ending: await scene.use('run', { meanwhile, ...fate }) };
 }
-const accept = '--allow-missing-queues';
+const accept = 'resume --accept';
 const allowed = { timeouts: {}, overrides: ['missing-queues'] } as const;
 
 it('a deleted queue pauses the run with its name and the next step; the override finishes the run', async () => {

@@ -87,7 +87,7 @@ it('a way remembers its consumers and an accepted refusal across its hops', asyn
     scene.world.consumers = [];
   };
   expect(await scene.use('run', { meanwhile: { start } })).toMatchObject({ code: 75 });
-  expect(ended(scene)?.hint).toContain('rabbitctl rolling-upgrade --allow-refused-clients resume');
+  expect(ended(scene)?.hint).toContain('rabbitctl rolling-upgrade resume --accept');
   expect(await scene.use('resume', accept)).toMatchObject({ code: 0 });
   expect(versionsIn(scene)).toEqual(['4.3.0']);
   expect(warnings(scene)).toEqual([expect.stringContaining('error 406'), expect.stringContaining('(0 of 1)')]);

@@ -100,7 +100,7 @@ it('closes the connection also after a kill, and before a long soak', async () =
 it.each([false, true])('pauses until the queue has a consumer; keeping connections: %s', async (keepConnections) => {
   const scene = open({ keepConnections }, { returns: false });
   expect((await scene.use('run', { meanwhile: { 'prove-down': scene.cancel } })).code).toBe(75);
-  expect(endedOf(scene)).toMatch(/user app at 10.0.0.7: queue pricing has no consumer.*--allow-lost-consumers resume/);
+  expect(endedOf(scene)).toMatch(/user app at 10.0.0.7: queue pricing has no consumer.*resume --accept/);
   expect([(await scene.use('resume')).code, scene.closed]).toEqual([75, keepConnections ? [] : ['consumer']]);
   scene.subscribe();
   expect((await scene.use('resume')).code).toBe(0);

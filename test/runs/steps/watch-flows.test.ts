@@ -104,12 +104,39 @@ it('a way remembers an accepted consumer, and ends with it', async () => {
   prepareWay(scene);
   expect(await scene.use('run', { meanwhile: { stop: scene.silence(['ack']) } })).toMatchObject({ code: 75 });
   expect(ended(scene)?.message).toContain('user app at 10.0.0.7 takes no messages from queue orders');
-  expect(ended(scene)?.hint).toContain('rabbitctl rolling-upgrade --allow-silent-clients resume');
+  expect(ended(scene)?.hint).toContain('rabbitctl rolling-upgrade resume --accept');
   const waits = () => statesOf(scene).filter((state) => state === 'watch-clients').length;
   const before = waits();
   expect(await scene.use('resume', accept('silent-clients'))).toMatchObject({ code: 0 });
   expect(ended(scene)?.applicationOutages).toMatchObject([{ queue: 'orders', direction: 'consume', back: false }]);
   expect(waits() - before).toBeLessThan(stops(scene) + 1);
+});
+
+const acceptShown = { changed: { timeouts: {}, overrides: [], accepts: true } };
+
+it.each([
+  ['a run', undefined],
+  ['a way', wayFrom('3.12.13-1')],
+])('in %s, --accept covers the silence that the pause named, and no later one', async (_, way) => {
+  const scene = open(way);
+  if (way) prepareWay(scene);
+  expect(await scene.use('run', { meanwhile: { stop: scene.silence(['ack']) } })).toMatchObject({ code: 75 });
+  const first = ended(scene)?.accept;
+  expect(first?.findings).toEqual([
+    expect.stringMatching(/^consuming from queue orders has stopped after the stop of/),
+  ]);
+  const later = { stop: scene.silence(['publish']) };
+  expect(await scene.use('resume', { ...acceptShown, meanwhile: later })).toMatchObject({ code: 75 });
+  expect([stops(scene), ended(scene)?.message]).toEqual([2, expect.stringContaining('publishes no messages')]);
+  expect(await scene.use('resume')).toMatchObject({ code: 75 });
+  expect(await scene.use('resume', acceptShown)).toMatchObject({ code: 0 });
+});
+
+it('--accept does not cover a finding that no pause has shown', async () => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { stop: scene.silence(both) }, killedIn: 'install' });
+  expect(await scene.use('resume', acceptShown)).toMatchObject({ code: 75 });
+  expect(scene.events).toContainEqual(expect.objectContaining({ message: expect.stringMatching(/accepts nothing/) }));
 });
 
 it('a flow that a drain has silenced stays noted through a kill', async () => {

@@ -102,7 +102,7 @@ export class Operator {
       this.#decide({ kind: 'pause', owner: isMoleculer ? 'frameworks' : 'all', text });
       await atPause(isMoleculer);
       const resumes = commandsIn(pause).filter((one) => / resume\b/.test(one));
-      line = (text === before ? resumes.find((one) => one.includes('--allow-')) : undefined) ?? resumes.at(-1) ?? '';
+      line = (text === before ? resumes.find((one) => one.includes('--accept')) : undefined) ?? resumes.at(-1) ?? '';
       expect(line, pause).not.toBe('');
       before = text;
     }

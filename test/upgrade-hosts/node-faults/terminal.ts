@@ -79,6 +79,7 @@ export class Terminal {
 /** The first printed command that matches. It may give up one side of a partition or accept a count, but lift no other guard. */
 export const adviceIn = (text: string, topic: RegExp): string | undefined =>
   text
+    .replace(/^(?!.*this shortfall).* --accept$/gm, '')
     .match(/(?<=^ *|: +)rabbitctl .*/gm)
     ?.find(
       (line) =>
