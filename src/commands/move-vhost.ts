@@ -25,7 +25,9 @@ export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
     'definitions-only': flag(
       'for a rehearsal: copy the definitions, and leave the messages and clients where they are',
     ),
-    'hook-switch': commandOption('program that points the applications at the target; VHOST, FROM and TO are set'),
+    'hook-switch': commandOption(
+      'program that points the applications at the target, which is still closed; VHOST, FROM and TO are set. With resume, it replaces the stored one',
+    ),
     'max-outage': integerOption(
       'abort when the clients have been out this long; the return of the messages takes further time',
       1,

@@ -19,7 +19,7 @@ export interface VhostMove {
   /** In the source: the target may serve, so no abort returns the messages. */
   readonly opened?: true;
   /** In the source: an abort has begun, and only another abort may continue. */
-  readonly aborting?: true;
+  readonly aborting?: true | undefined;
   /** Only the clean-up remains, or nothing. */
   readonly ended?: true;
 }

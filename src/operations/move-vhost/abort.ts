@@ -1,65 +1,111 @@
 // Returns the messages that have moved, and opens the source.
 
-import { whoAmI } from '../../api/users.js';
+import { listVhostLimits } from '../../api/limits.js';
 import { joinNames } from '../../checks/finding.js';
 import { fetchBroker } from '../../definitions/import-preview.js';
 import { asUnknown, CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { allowsUnreachedNode, type Engine } from '../../runs/engine/engine.js';
 import type { Abort, ClosingWords } from '../../runs/engine/procedure.js';
-import { followMajority } from '../../runs/nodes/majority-side.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { borrowPermissions, returnPermissions } from '../../runs/vhosts/permissions.js';
 import { commandInCluster, lines } from '../../text/advice.js';
-import { faultOf, openSource, succeedsSoon, withTarget } from './both-sides.js';
+import { describeReturn } from './arrival.js';
+import { openSource, withTarget } from './both-sides.js';
 import { compareDefinitions, isCopied, isMoved } from './compare.js';
 import { copyQueues } from './copy.js';
 import { readDefinitions } from './definitions.js';
 import type { OpenCluster, VhostMovePlan } from './options.js';
+import { isStillClosed, keptIn } from './record.js';
 import { moveCommand, type Side } from './side.js';
+import { askTarget, hasFinished, mayBeOutdated, noteServed, servesUnrecorded } from './standing.js';
 import { keepLeases, Transfer } from './transfer.js';
 
 /** Seconds for which the clients stay out while no message returns. */
 const patience = 10;
 
 export async function planAbort(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Promise<Abort> {
-  const { vhost, from, to, opened, counted: begun } = (await openSource(engine)).record;
+  const source = await openSource(engine);
+  const { vhost, from, to, opened, counted: begun } = source.record;
+  await askBothSides(source, openCluster, false);
   const course = opened
     ? `${to} may serve ${vhost} already, so the move stands, and no message returns.`
     : begun
-      ? `All messages in the queues of ${vhost} on ${to} return to ${from}, which then opens.`
+      ? `The messages that have moved to ${to} return to ${from}, which then opens.`
       : `No message has moved, and ${from} serves ${vhost}.`;
   // The run may have advanced while the question was open.
   return { lines: [course], go: async () => abortMove(await openSource(engine), openCluster) };
 }
 
-/** The source opens even if the target does not answer: that is closed until the record says otherwise. */
-export async function abortMove(source: Side, openCluster: OpenCluster): Promise<ClosingWords> {
-  const { vhost, from, to, opened, hook, aborting } = source.record;
+/** Changes nothing. Throws CheckFailed if the side that an abort would open may not be the only one to serve. */
+async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: boolean) {
+  const { engine, record } = source;
+  const { vhost, from, to, opened, closed } = record;
+  const answer = await askTarget(source, openCluster);
+  const resume = `${engine.commands().resume} --take-over`;
+  const refusal = (found: string, hint: string, accept?: CliError['accept']) =>
+    new CheckFailed(`nothing was changed, because ${found}`, { hint, accept });
+  if (hasFinished(source, answer))
+    throw refusal(
+      `the two records disagree: ${to} serves ${vhost}, but the record on ${from} says that it has not opened yet`,
+      `The move has finished, and the end of a partition has brought back an older record. To end the run, which leaves ${to} serving and ${from} closed: ${resume}`,
+    );
+  if (servesUnrecorded(source, answer)) {
+    const limits = { ...(await listVhostLimits((await openCluster(to)).api, vhost))[0]?.value, 'max-connections': 0 };
+    throw refusal(
+      `${to} accepts clients in ${vhost}, although this run has closed it there`,
+      lines(
+        !record.aborting && `To finish the move: ${resume}`,
+        `To abort it, close ${to} again first: ${commandInCluster(to, 'set_vhost_limits', [JSON.stringify(limits)], { vhost })}`,
+      ),
+    );
+  }
+  if (opened && closed && source.isStored && answer?.isOpen === false && !(await isStillClosed(source.api, record)))
+    throw refusal(
+      `${from} accepts clients in ${vhost}, although its messages have moved to ${to}`,
+      `To close ${from} again and finish the move: ${resume}`,
+    );
+  const isVouchedFor = allowsUnreachedNode(engine) || engine.plan.options.overrides.includes('lost-changes');
+  if (answer === undefined && closed && !opened && !isCurrent && !isVouchedFor && (await mayBeOutdated(source)))
+    throw refusal(
+      `${to} does not say whether it serves ${vhost}`,
+      `The move had almost finished, and after a partition of ${from} its record can be outdated. Repeat the abort when ${to} answers.`,
+      {
+        override: 'lost-changes',
+        findings: [`${to} is silent`],
+        lead: `If you are certain that ${to} has not opened, open ${from} now`,
+      },
+    );
+  return answer;
+}
+
+/** The source opens even if the target does not answer. `isCurrent` says that this process knows how far the run is. */
+export async function abortMove(source: Side, openCluster: OpenCluster, isCurrent = false): Promise<ClosingWords> {
+  const { vhost, run, from, to, opened, hook, aborting } = source.record;
   // That record is the result of another run.
   if (opened && !source.isStored) return { message: 'it had changed nothing' };
-  await source.save(opened ? {} : { aborting: true });
+  const answer = await askBothSides(source, openCluster, isCurrent);
+  // The end of a partition has undone the record of an abort.
+  const hasReturned = answer?.record?.run === run && answer.record.ended;
+  await source.save(opened ? {} : { aborting: true, ...(hasReturned && { ended: true }) });
   const back = hook !== undefined && !opened && `Your hook has run. Point the applications at ${from} again.`;
-  const askTarget = async () => {
-    const cluster = await openCluster(to);
-    await followMajority(cluster);
-    await whoAmI(cluster.api);
-  };
-  if (!opened && (source.record.counted === undefined || !(await succeedsSoon(source.engine, askTarget()))))
-    await source.open();
+  if (!opened && (source.record.counted === undefined || answer === undefined || hasReturned)) await source.open();
   // A process that was killed while it connected has left the limit lifted.
   if (opened && source.record.access !== undefined) await source.close();
   try {
     const words = await withTarget(source, openCluster, (target) =>
       opened ? letMoveStand(source, target) : moveBack(source, target, aborting),
     );
-    return { ...words, hint: lines(back, words.hint) };
+    return { ...words, hint: lines(back, words.hint || undefined) };
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
     if (!opened) await source.open();
     const left = source.record.counted && !source.record.ended ? `, but ${to} may still have some of its messages` : '';
     const standing = opened ? `${vhost} stays closed on ${from}` : `${from} serves ${vhost}${left}`;
-    const lacksTarget = await openCluster(to).then((cluster) => faultOf(source.engine, cluster, to), asUnknown);
-    const mayGiveUp = !left || lacksTarget !== undefined;
+    const lead =
+      left && !opened && answer !== undefined
+        ? `If the messages cannot return, end it and leave them on ${to}`
+        : `If ${to} is lost for good, end it without that cluster`;
     if (!allowsUnreachedNode(source.engine))
       throw new CheckFailed(`${standing}: ${error.message}`, {
         hint: lines(
@@ -67,29 +113,27 @@ export async function abortMove(source: Side, openCluster: OpenCluster): Promise
           error.hint,
           `The run is still open. Mend the cause, and then: ${source.engine.commands().abort}`,
         ),
-        ...(mayGiveUp && {
-          accept: {
-            override: 'unreached-node',
-            findings: [`${to} is lost`],
-            lead: `If ${to} is lost for good, end it without that cluster`,
-          },
-        }),
+        accept: { override: 'unreached-node', findings: [`${to} is given up`], lead },
         cause: error,
       });
     await source.disconnect();
     await returnPermissions(source);
     await source.store(opened ? { ...source.record, counted: undefined, ended: true } : undefined);
     const unlock = commandInCluster(to, 'clear_global_parameter', ['rabbitctl_lock']);
-    const rest =
-      left &&
-      !opened &&
-      `Do not purge the queues on ${to}: a later move with --allow-queued-messages keeps their messages.`;
     return {
       message: standing,
-      hint: lines(back, rest || undefined, `If ${to} has the lock of this run when it returns: ${unlock}`),
+      hint: lines(
+        back,
+        left !== '' && !opened && restText(to),
+        `If ${to} has the lock of this run when it returns: ${unlock}`,
+        `If other applications need ${vhost} on ${to}, also set its limit max-connections, which may still be 0.`,
+      ),
     };
   }
 }
+
+const restText = (to: string): string =>
+  `Do not purge the queues on ${to}: a later move with --allow-queued-messages keeps their messages.`;
 
 async function letMoveStand(source: Side, target: Side): Promise<ClosingWords> {
   const { vhost, from, to, closed } = source.record;
@@ -103,21 +147,45 @@ async function letMoveStand(source: Side, target: Side): Promise<ClosingWords> {
   };
 }
 
+/** A target that did not serve stays closed: clients that know both addresses must not use both. */
 async function moveBack(source: Side, target: Side, isRepeated = false): Promise<ClosingWords> {
   const { vhost, from, to } = source.record;
-  const mustReturn = source.record.counted !== undefined && !source.record.ended;
   // An attempt that was killed may have left the limit lifted.
-  if (target.record.closed) await target.close();
-  const hint =
-    target.record.closed && `It stays closed on ${to}. To open it for a rehearsal: ${await target.openingCommand()}`;
-  if (!mustReturn) return { message: `${from} serves ${vhost}`, ...(hint && { hint }) };
+  if (target.record.closed) await target.close().then(() => noteServed(source, target));
+  const mustReturn = source.record.counted !== undefined && !source.record.ended;
+  const giveUp = (error: unknown): ClosingWords => {
+    if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
+    if (allowsUnreachedNode(source.engine))
+      return { message: `${from} serves ${vhost}, but ${to} keeps some of its messages`, hint: restText(to) };
+    const own = target.record.served && `${to} keeps its own clients out until the abort has ended.`;
+    throw Object.assign(error, { hint: lines(error.hint, own) });
+  };
+  const words = mustReturn
+    ? await returnMessages(source, target, isRepeated).catch(giveUp)
+    : { message: `${from} serves ${vhost}` };
+  await source.open();
+  // What the clients of the target publish from now on is theirs.
+  await source.save({ ended: true });
+  if (target.record.served) await target.open();
+  const standing = target.record.closed
+    ? `It stays closed on ${to}. To open it for a rehearsal: ${await target.openingCommand()}`
+    : target.record.served &&
+      `${to} is open for the applications that it had before the run. It keeps the copied definitions and users.`;
+  return { ...words, hint: lines(words.hint || undefined, standing) };
+}
+
+async function returnMessages(source: Side, target: Side, isRepeated: boolean): Promise<ClosingWords> {
+  const { vhost, from, to, counted: expected = [] } = source.record;
   const broker = await fetchBroker(source.api, source.version);
   const read = ({ cluster }: Side) => readDefinitions(cluster, vhost);
   const { queues } = await read(source);
-  const own = new Set(queues.map(({ name }) => name));
+  const [own, filled] = [new Set(queues.map(({ name }) => name)), new Set(expected.map(({ name }) => name))];
   const transfer = new Transfer(target, source, {
-    // The source may have a queue that it would refuse to declare today.
-    selects: (queue) => (own.has(queue.name) ? queue.type !== 'stream' && isCopied(queue) : isMoved(queue, broker)),
+    // The source may have a queue that it would refuse to declare today, and may have lost one by its lease.
+    selects: (queue) =>
+      own.has(queue.name)
+        ? queue.type !== 'stream' && isCopied(queue)
+        : filled.has(queue.name) && isMoved(queue, broker),
     beforeMoving: async () => {},
     declare: async (names) => {
       const { missing } = compareDefinitions(await read(target), await read(source), broker, true);
@@ -125,13 +193,20 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
     },
   });
   const stopRenewing = keepLeases([source, target], queues);
+  let balance: string | undefined;
   try {
     await source.always('move-back', async () => {
       await borrowPermissions(source, vhost);
-      if (source.record.closed) await transfer.untilEmpty({ timeout: patience }).catch(asUnknown);
-      if (source.record.closed) await source.open();
+      if (source.record.closed)
+        balance = await transfer
+          .untilEmpty({ timeout: patience })
+          .then(() => withTimeLimit(source.engine.clock, patience, describeReturn(source)))
+          .catch(asUnknown);
+      await source.open();
       source.engine.emit({ event: 'note', message: `${from} serves ${vhost} again` });
+      const before = transfer.total;
       await transfer.untilEmpty({ settles: true });
+      if (transfer.total > before) balance = undefined;
     });
   } finally {
     await stopRenewing();
@@ -139,12 +214,16 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
   const mixed = queues
     .filter(({ name, counts }) => counts?.messages && transfer.moved.get(name))
     .map(({ name }) => name);
+  const shared = [...keptIn(target.record)].flatMap(([name, count]) => (own.has(name) ? `${name} (${count})` : []));
   return {
     message: `${from} serves ${vhost}, and got ${counted(transfer.total, 'message')} back${isRepeated ? ' in this attempt' : ''}`,
     hint: lines(
-      'If a fault has interrupted the move, some messages may be there twice.',
+      (balance ??
+        'The counts could not be compared. After a fault, some messages may be there twice. If a node has restarted, it has dropped the non-persistent ones.') ||
+        undefined,
       mixed.length > 0 && `In these queues, the returned messages may now follow newer ones: ${joinNames(mixed)}`,
-      hint,
+      shared.length > 0 &&
+        `${to} keeps the first messages of these queues, as many as it had before the run: ${joinNames(shared)}`,
     ),
   };
 }

@@ -1,4 +1,4 @@
-// Compares what the queues of the target hold with what those of the source had.
+// Compares what the queues hold after a move, or after its abort, with what those of the source had.
 
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
@@ -7,16 +7,21 @@ import { readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { isAccepted } from '../../runs/engine/consent.js';
 import { compareCounts, type Difference, type ExpectedCount } from '../../runs/vhosts/compare-counts.js';
+import { lines } from '../../text/advice.js';
 import type { Side } from './side.js';
-import { type Count, countQueues, silenceOf, type Transfer } from './transfer.js';
+import { duplicatesText } from './texts.js';
+import { type Count, countMoved, countQueues, silenceOf, type Transfer } from './transfer.js';
 
 export const expectedCounts = (counts: readonly Count[]): readonly ExpectedCount[] =>
   counts.flatMap(({ queue: { name, messageTtl }, ready }) =>
     ready ? [{ name, messages: ready, hasTtl: Number.isFinite(messageTtl) }] : [],
   );
 
-/** Throws CheckFailed if a queue lacks messages that no TTL explains, unless the operator accepts that. */
-export async function checkArrival({ from, to, moved, expiring }: Transfer): Promise<void> {
+/**
+ * Records what has arrived. Throws CheckFailed if a queue lacks messages that no TTL explains, unless the operator
+ * accepts that. Warns only if `isLast`.
+ */
+export async function checkArrival({ from, to, moved, expiring }: Transfer, isLast: boolean): Promise<void> {
   const before = new Map(from.record.counted?.map((one) => [one.name, one]));
   const filled = [...before.keys(), ...moved.keys()];
   const hasTtl = (name: string) => before.get(name)?.hasTtl === true || expiring.has(name);
@@ -25,9 +30,10 @@ export async function checkArrival({ from, to, moved, expiring }: Transfer): Pro
   const { clock, plan } = from.engine;
   const deadline = clock.now() + quorumCountLagMs;
   let [expected, short]: [readonly ExpectedCount[], readonly Difference[]] = [[], []];
+  let held = (_name: string) => 0;
   await to.wait(async () => {
     await to.connect();
-    const counts = await countQueues(to, ({ name, type }) => names.has(name) && type !== 'stream');
+    const counts = await countMoved(to, ({ name, type }) => names.has(name) && type !== 'stream');
     const silence = silenceOf(to, counts);
     if (silence !== undefined) return silence;
     const there = new Map(counts.map((count) => [count.queue.name, count]));
@@ -37,29 +43,55 @@ export async function checkArrival({ from, to, moved, expiring }: Transfer): Pro
       hasTtl: hasTtl(name) || Number.isFinite(there.get(name)?.queue.messageTtl),
       deadLettersTo: deadLettersTo.get(name) ?? [],
     }));
-    short = compareCounts(expected, (name) => there.get(name)?.ready ?? 0, clock.now()).filter(
-      ({ missing }) => missing > 0,
-    );
+    held = (name) => there.get(name)?.ready ?? 0;
+    short = compareCounts(expected, held, clock.now()).filter(({ missing }) => missing > 0);
     // A slow quorum queue answers 0.
     const isDoubtful = ({ name, isTtlDue }: Difference) => !isTtlDue && there.get(name)?.queue.type === 'quorum';
     return !short.some(isDoubtful) || clock.now() >= deadline || 'the quorum queues count their messages';
   });
-  if (expiring.size > 0)
-    await from.save({ counted: [...before.values()].map((one) => ({ ...one, hasTtl: hasTtl(one.name) })) });
-  const textOf = (some: readonly Difference[]) => joinNames(some.map(({ text }) => text));
+  // `moved` includes the messages that a failure has repeated.
+  const original = expected.map((one) => ({ ...one, messages: before.get(one.name)?.messages ?? 0 }));
+  const messages = [...names].reduce((sum, name) => sum + held(name), 0);
+  await from.save({
+    arrived: { messages, surplus: surplusOf(compareCounts(original, held, clock.now())) },
+    // An abort returns these queues even if the source has lost them.
+    counted: original.map(({ name, messages }) => ({ name, messages, hasTtl: hasTtl(name) })),
+  });
   const expired = short.filter(({ isTtlDue }) => isTtlDue);
-  if (expired.length > 0)
+  if (expired.length > 0 && isLast)
     from.warn(`queues on ${to.name} have fewer messages, which their TTL may explain: ${textOf(expired)}`);
   const lacking = short.filter(({ isTtlDue }) => !isTtlDue);
   if (lacking.length === 0) return;
   const problem = `queues on ${to.name} lack messages: ${textOf(lacking)}`;
   const findings = lacking.map(({ name }) => `queue ${joinNames([name])} on ${to.name} lacks messages`);
   const accept = { override: 'shortfall', findings, lead: 'To accept this shortfall' };
-  if (isAccepted({ plan }, accept)) return from.warn(problem);
+  if (isAccepted({ plan }, accept)) return isLast ? from.warn(problem) : undefined;
   throw new CheckFailed(problem, {
     hint: 'A queue may have expired, or a node may have restarted without its transient messages. An abort returns only the others.',
     accept,
   });
+}
+
+const textOf = (some: readonly Difference[]) => joinNames(some.map(({ text }) => text));
+const surplusOf = (all: readonly Difference[]) => all.reduce((sum, { missing }) => sum + Math.max(0, -missing), 0);
+
+/** Says what the closed source lacks after an abort, and what it has twice. Undefined if a queue gives no count. */
+export async function describeReturn(source: Side): Promise<string | undefined> {
+  const { counted: expected = [], from } = source.record;
+  const names = new Set(expected.map(({ name }) => name));
+  const counts = await countQueues(source, ({ name }) => names.has(name));
+  // A slow quorum queue answers 0.
+  const isUnknown = ({ queue, ready }: Count) => ready === undefined || (ready === 0 && queue.type === 'quorum');
+  const filled = new Set(expected.flatMap(({ name, messages }) => (messages > 0 ? name : [])));
+  if (counts.some((count) => filled.has(count.queue.name) && isUnknown(count))) return undefined;
+  const held = new Map(counts.map(({ queue, ready }) => [queue.name, ready]));
+  const differences = compareCounts(expected, (name) => held.get(name) ?? 0, source.engine.clock.now());
+  const [short, surplus] = [differences.filter(({ missing }) => missing > 0), surplusOf(differences)];
+  return lines(
+    short.length > 0 &&
+      `These queues on ${from} lack messages, which have expired, or which a restart has dropped because they were not persistent: ${textOf(short)}`,
+    surplus > 0 && duplicatesText(surplus),
+  );
 }
 
 async function deadLetterQueues({ cluster, api, vhost }: Side, names: readonly string[]) {

@@ -16,6 +16,7 @@ import { commandInCluster, lines } from '../../text/advice.js';
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
 import type { MoveRecord } from './record.js';
 import { Side } from './side.js';
+import { askTarget } from './standing.js';
 
 export async function openSource(engine: Engine<VhostMovePlan>): Promise<Side> {
   const { run, plan } = engine;
@@ -28,7 +29,12 @@ export async function openSource(engine: Engine<VhostMovePlan>): Promise<Side> {
 
 export const isTargetError = ({ from, to, vhost }: MoveRecord, action: string): CheckFailed =>
   new CheckFailed(`this cluster is ${to}, the target of the move of ${vhost}`, {
-    hint: `Only its source can go on: ${commandInCluster(from, 'move-vhost', [action])}\nIf that command leads here too, give ${from} an address that the switch of your applications does not change.`,
+    hint: lines(
+      `Only its source can go on: ${commandInCluster(from, 'move-vhost', [action])}`,
+      `If that command leads here too, give ${from} an address that the switch of your applications does not change.`,
+      `If ${from} has no open run, the end of a partition has brought this lock back. Remove it: ${commandInCluster(to, 'clear_global_parameter', ['rabbitctl_lock'])}`,
+      `If the move had finished, then repeat it to open ${to}: ${commandInCluster(from, 'move-vhost', [], { vhost, to })}`,
+    ),
   });
 
 /**
@@ -55,11 +61,12 @@ export async function withTarget<T>(source: Side, openCluster: OpenCluster, work
   const check = () => lock.check().catch(asFailure);
   const target = await Side.open({ ...engine, cluster, lock: { ...engine.lock, check } }, identity, source.position);
   const isPlanned = members.some((name) => record.peers.includes(name));
+  const hasOpened = async () => record.opened && (await askTarget(source, openCluster))?.isOpen;
   // A blank cluster with the same names lacks the messages that have moved.
   if (
     target.record.role !== 'target' ||
     !isPlanned ||
-    (record.counted && !record.ended && !target.record.closed && !target.isStored)
+    (record.counted && !record.ended && !target.record.closed && !target.isStored && !(await hasOpened()))
   )
     throw new CheckFailed(`the address of ${to} does not lead to the target of this move`, {
       hint: 'Correct it in the config file.',
@@ -73,7 +80,7 @@ export async function withTarget<T>(source: Side, openCluster: OpenCluster, work
       return made;
     });
     await lock.release().catch(asFailure);
-    const { closed, opened, access, borrowed, counted, earlier, hook, ...names } = source.record;
+    const { closed, opened, access, borrowed, counted, arrived, earlier, hook, ...names } = source.record;
     await source.store(opened ? { ...names, closed, opened } : undefined);
     return result;
   } catch (error) {
@@ -104,13 +111,13 @@ export async function faultOf({ clock }: Engine, { api }: Cluster, name: string)
   return `${fault}. For the remedy: ${commandInCluster(name, 'health')}`;
 }
 
-export const succeedsSoon = ({ clock }: Engine, read: Promise<unknown>): Promise<boolean> =>
+const succeedsSoon = ({ clock }: Engine, read: Promise<unknown>): Promise<boolean> =>
   withTimeLimit(clock, 5, read).then(
     () => true,
     (error: unknown) => asUnknown(error) ?? false,
   );
 
-/** A target that has not opened stays closed: clients that know both addresses must not use both. */
+/** The record of a target stays after an abort: it says why that is closed, or that no move has opened it. */
 async function cleanUp(source: Side, target: Side): Promise<void> {
   await source.save({ ended: true });
   for (const side of [source, target]) {
@@ -118,6 +125,7 @@ async function cleanUp(source: Side, target: Side): Promise<void> {
     await returnPermissions(side);
   }
   if (!target.isStored) return;
-  const { closed, earlier, access, borrowed, ...names } = target.record;
-  await target.store(earlier ?? (closed && { ...names, closed, ended: true }));
+  const { closed, earlier, access, borrowed, kept, ...names } = target.record;
+  const stays = closed || (names.served && !source.record.opened);
+  await target.store(earlier ?? (stays ? { ...names, closed, ended: true } : undefined));
 }

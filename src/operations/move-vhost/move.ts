@@ -23,10 +23,12 @@ import { definitionVerdicts } from './definition-checks.js';
 import { type Definitions, readDefinitions, withRecord } from './definitions.js';
 import { leftoverVerdicts } from './move-checks.js';
 import { type MoveOptions, moveOptionsOf } from './options.js';
+import { isStillClosed } from './record.js';
 import { moveCommand, type Side } from './side.js';
+import { noteServed } from './standing.js';
 import { targetVerdicts } from './target-checks.js';
-import { nextSteps, stayingText } from './texts.js';
-import { countQueues, keepLeases, silenceOf, Transfer } from './transfer.js';
+import { duplicatesText, nextSteps, stayingText } from './texts.js';
+import { type Count, countQueues, keepLeases, silenceOf, Transfer } from './transfer.js';
 
 export class Move {
   readonly #options: MoveOptions;
@@ -73,6 +75,7 @@ export class Move {
     if (!source.record.opened) await this.#switchOver(outage);
     await source.always('let-in', async () => {
       const since = target.record.closed && source.record.closed?.since;
+      if (since && !(await isStillClosed(source.api, source.record))) await source.close();
       await target.open(source.record.closed?.maxConnections);
       if (since) await source.save({ outageSeconds: (source.engine.clock.now() - since) / 1000 });
       const message = lines(`${to} serves ${vhost}, and ${from} stays closed`, ...nextSteps(source.engine.plan));
@@ -86,7 +89,7 @@ export class Move {
       await this.#transfer.untilEmpty({ settles: true });
       const late = this.#transfer.total - before;
       if (late > 0 && before > 0) source.warn(`${counted(late, 'message')} moved only after ${to} had opened`);
-      await source.save({ moved: this.#count() });
+      await source.save({ moved: this.#count(late) });
     });
     return this.#closingWords();
   }
@@ -97,6 +100,7 @@ export class Move {
     let wanted: Definitions | undefined;
     await source.always('copy-definitions', async () => {
       if (source.record.closed && source.record.hook !== 'done') outage.begin();
+      await noteServed(source, target);
       await this.#prepareTarget();
       await target.connect();
       await target.close();
@@ -108,6 +112,7 @@ export class Move {
       wanted = await this.#copy();
     });
     const queues = wanted?.queues ?? [];
+    const runsHook = hookSwitch !== undefined && source.record.hook !== 'done';
     const stopRenewing = keepLeases([source, target], queues);
     try {
       await source.always('lock-out', async () => {
@@ -117,12 +122,14 @@ export class Move {
       await source.always('move', async () => {
         await this.#copy(true);
         await this.#transfer.untilEmpty();
-        await checkArrival(this.#transfer);
+        await checkArrival(this.#transfer, !runsHook);
         const leased = queues.filter(({ expires }) => Number.isFinite(expires)).map(({ name }) => name);
         if (leased.length > 0) await this.#declareMissing(new Set(leased), wanted);
         await this.#demandWholeClusters();
       });
-      if (hookSwitch && source.record.hook !== 'done') await source.always('hook-switch', () => this.#runHook(outage));
+      // A node of the target may restart while the hook runs.
+      const switchOver = () => this.#runHook(outage).then(() => checkArrival(this.#transfer, true));
+      if (runsHook) await source.always('hook-switch', switchOver);
     } finally {
       await stopRenewing();
     }
@@ -170,15 +177,23 @@ export class Move {
     await copyQueues(this.target, missing, names);
   }
 
-  /** The clients of a rehearsal are out by now, so the counts are final. */
+  /** The clients of a rehearsal are out by now, so the counts are final. Records them. */
   async #refuseLeftovers(): Promise<void> {
     const { source, target } = this;
+    let counts: readonly Count[] = [];
     await target.wait(async () => {
-      const counts = await countQueues(target, (queue) => isMoved(queue, this.#broker));
+      counts = await countQueues(target, (queue) => isMoved(queue, this.#broker));
       const filled = counts.filter(({ ready }) => ready).map(({ queue }) => queue);
       refuseBlockers(source, leftoverVerdicts(this.#options, filled, target.record.earlier));
       return silenceOf(target, counts) ?? true;
     });
+    const kept = counts
+      .map(({ queue: { name, type, counts }, ready = 0 }) => ({
+        name,
+        messages: type === 'quorum' ? ready : (counts?.messages ?? 0),
+      }))
+      .filter(({ messages }) => messages > 0);
+    if (kept.length > 0 || target.record.kept) await target.save({ kept });
   }
 
   async #demandWholeClusters(): Promise<void> {
@@ -206,15 +221,22 @@ export class Move {
       note,
     });
     if (code !== 0)
-      throw new CheckFailed(`the hook ${argv[0]} failed with code ${code}`, { hint: 'A resume runs it again.' });
+      throw new CheckFailed(`the hook ${argv[0]} failed with code ${code}`, {
+        hint: `A resume runs it again, or the program that you give it with --hook-switch. ${to} is still closed while the hook runs, so it must not wait for the applications.`,
+      });
     outage.end();
-    await source.save({ hook: 'done' });
+    // If the hook has switched the address of the source too, the write fails. That must not abort the run.
+    source.record = { ...source.record, hook: 'done' };
+    await source.save();
   }
 
-  #count(): MovedMessages {
+  /** `late` messages have moved after the target had opened. A restarted node of the source can repeat them. */
+  #count(late = 0): MovedMessages {
     const { total, failures } = this.#transfer;
     const expected = this.source.record.counted?.reduce((sum, { messages }) => sum + messages, 0) ?? 0;
     const exact = !this.#isResumed && failures === 0;
+    const { arrived } = this.source.record;
+    if (arrived) return { messages: arrived.messages + late, exact, duplicates: arrived.surplus + late };
     // After a failure, the total includes the repeated messages.
     return { messages: exact || expected === 0 ? total : expected, exact };
   }
@@ -230,12 +252,14 @@ export class Move {
           : `Try your applications on ${to}. Before the move, stop them and purge their queues there.`,
       };
     const { moved = this.#count(), outageSeconds } = source.record;
-    const { messages, exact } = moved;
+    const { messages, exact, duplicates } = moved;
+    const isCounted = exact || duplicates !== undefined;
     const out = outageSeconds === undefined ? '' : `; it was closed for ${duration(outageSeconds)}`;
     return {
-      message: `${to} serves ${vhost}, and got ${exact ? '' : 'about '}${counted(messages, 'message')}${out}`,
+      message: `${to} serves ${vhost}, and got ${isCounted ? '' : 'about '}${counted(messages, 'message')}${out}`,
       hint: lines(
-        !exact && 'The move was interrupted, so some messages may be there twice.',
+        !isCounted && 'The move was interrupted, so some messages may be there twice.',
+        duplicates ? duplicatesText(duplicates) : undefined,
         ...nextSteps(source.engine.plan),
         await faultOf(source.engine, target.cluster, to),
         stayingText(source.engine.plan),

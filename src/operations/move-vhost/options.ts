@@ -1,8 +1,7 @@
-import { resolve } from 'node:path';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { Defect, UsageError } from '../../errors.js';
-import { definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { definedFields, type OperationFlags, runOptionsOf, switchHookOf } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';
 
 export interface MoveOptions {
@@ -37,7 +36,6 @@ export interface VhostMoveFlags extends OperationFlags {
   readonly vhost: string;
   readonly to: string | undefined;
   readonly 'definitions-only': boolean;
-  readonly 'hook-switch': readonly string[] | undefined;
   readonly 'max-outage': number | undefined;
 }
 
@@ -49,19 +47,17 @@ export function vhostMoveOptionsOf(
   flags: VhostMoveFlags,
   [from = 'SOURCE']: readonly string[],
 ): VhostMovePlan['options'] {
-  const { vhost, to, 'max-outage': maxOutage, 'hook-switch': [program, ...words] = [] } = flags;
+  const { vhost, to, 'max-outage': maxOutage, 'hook-switch': hook } = flags;
   const definitionsOnly = flags['definitions-only'] || undefined;
   if (!to)
     throw new UsageError('missing target cluster', {
       hint: 'Give --to with the name of a cluster in the config file.',
     });
-  if (definitionsOnly && (program ?? maxOutage) !== undefined)
+  if (definitionsOnly && (hook ?? maxOutage) !== undefined)
     throw new UsageError('--definitions-only has no outage, so it takes neither --hook-switch nor --max-outage');
-  // A resume may run in another directory.
-  const argv = program && [program.includes('/') ? resolve(program) : program, ...words];
   return {
     ...runOptionsOf('move-vhost', flags),
-    ...(argv && { hookSwitch: { argv, where: 'local' } }),
+    ...switchHookOf(flags),
     vhostMove: { vhost, from, to, ...definedFields({ definitionsOnly, maxOutage }) },
   };
 }

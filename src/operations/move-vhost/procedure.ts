@@ -2,6 +2,7 @@ import { asUnknown, CheckFailed, CliError, Locked } from '../../errors.js';
 import { duration } from '../../format/time-text.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { watchFlows } from '../../runs/steps/watch-flows.js';
 import { commandInCluster, commandToType, lines } from '../../text/advice.js';
 import { abortMove, planAbort } from './abort.js';
@@ -9,6 +10,8 @@ import { openSource, withTarget } from './both-sides.js';
 import { Move } from './move.js';
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
 import { planMove } from './plan.js';
+import type { Side } from './side.js';
+import { askTarget, hasFinished } from './standing.js';
 import { closedVhosts, progressOf } from './status.js';
 
 /** Moves a virtual host to another cluster. Each message is in the source, in the target or in both, and at most one serves. */
@@ -21,14 +24,20 @@ export const moveVhost = (openCluster: OpenCluster): ClusterProcedure<VhostMoveP
 });
 
 async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Promise<ClosingWords> {
-  const { vhost, maxOutage } = moveOptionsOf(engine.plan.options);
+  const { vhost, from, to, maxOutage } = moveOptionsOf(engine.plan.options);
   const timeUp = new AbortController();
   const source = await openSource({ ...engine, signal: AbortSignal.any([engine.signal, timeUp.signal]) });
-  if (source.record.aborting)
+  const answer = source.isStored && source.record.closed ? await askTarget(source, openCluster) : undefined;
+  if (hasFinished(source, answer)) {
+    source.warn(`${to} serves ${vhost} already. The end of a partition has taken that out of the record on ${from}`);
+    await source.save({ opened: true, aborting: undefined });
+  }
+  if (source.record.aborting || (answer?.record?.run === engine.run && answer.record.ended))
     throw new CheckFailed('this run is partly aborted and cannot be resumed', {
       hint: `Complete the abort: ${engine.commands().abort}`,
     });
   let serving: string | undefined;
+  let target: Side | undefined;
   let timer: NodeJS.Timeout | undefined;
   const outage = {
     begin: () => {
@@ -42,11 +51,12 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
         hint: 'Abort this run, and plan again.',
       });
     await source.save();
-    return await withTarget(source, openCluster, (target) =>
-      new Move(source, target, (words) => {
+    return await withTarget(source, openCluster, (side) => {
+      target = side;
+      return new Move(source, side, (words) => {
         serving = words;
-      }).run(outage),
-    ).then(async (words) => {
+      }).run(outage);
+    }).then(async (words) => {
       await watchApplications(engine, openCluster, words);
       return words;
     });
@@ -55,7 +65,11 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     if (serving && error instanceof CliError) Object.assign(error, { hint: lines(error.hint, serving) });
     const { closed, opened, counted, hook, ended } = source.record;
     const isExpected = error instanceof CliError || source.engine.signal.aborted;
-    if (!isExpected || error instanceof Locked || closed === undefined || opened || ended) throw error;
+    if (!isExpected || error instanceof Locked || opened || ended) throw error;
+    if (closed === undefined) {
+      if (counted === undefined) await letOwnClientsIn(target);
+      throw error;
+    }
     // The signal of `source` may have fired.
     const reopen = async () => (await openSource(engine)).open().then(() => true);
     const isOpen = counted === undefined && hook === undefined && (await reopen().catch(asUnknown));
@@ -63,9 +77,12 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     if (maxOutage !== undefined && !engine.signal.aborted && hook !== 'done') {
       const cause = timeUp.signal.aborted ? `the outage has reached ${duration(maxOutage)}` : (error as Error).message;
       source.warn(`aborting, because ${cause}`);
-      const words = await abortMove(await openSource(engine), openCluster);
+      const words = await abortMove(await openSource(engine), openCluster, target !== undefined);
       return { ...words, outcome: 'aborted', message: `the run was aborted, because ${cause}; ${words.message}` };
     }
+    if (isOpen) await letOwnClientsIn(target);
+    const restart = `If the remedy needs a restart of ${to}, such as a new max_message_size, abort first. A restart drops the non-persistent messages that have moved there, and ${from} no longer has them.`;
+    if (counted && error instanceof CliError) Object.assign(error, { hint: lines(error.hint, restart) });
     source.warn(
       isOpen
         ? `no message has moved, and ${source.name} serves again`
@@ -73,6 +90,14 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     );
     throw error;
   }
+}
+
+/** A pause before the first message has moved need not keep out the applications that the target had. */
+async function letOwnClientsIn(target: Side | undefined): Promise<void> {
+  if (!target?.record.served || !target.record.closed) return;
+  const warn = (error: unknown) =>
+    asUnknown(error) ?? target.warn(`${target.name} keeps its own clients out until you resume or abort this run`);
+  await withTimeLimit(target.engine.clock, 5, target.open()).catch(warn);
 }
 
 /** Without a hook, nothing has sent the applications to the target yet. */

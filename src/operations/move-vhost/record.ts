@@ -14,6 +14,12 @@ export interface MoveRecord extends VhostMove, AccessRecord {
   readonly counted?: readonly ExpectedCount[] | undefined;
   /** In the source, once the target may serve: the fingerprints of the settings that the target has got. */
   readonly handedOver?: readonly string[] | undefined;
+  /** In the source: what the queues of the target got, and how many of these are more than `counted`. */
+  readonly arrived?: { readonly messages: number; readonly surplus: number } | undefined;
+  /** In the target: it served applications of its own before the run, so an abort opens it again. */
+  readonly served?: boolean | undefined;
+  /** In the target: the messages that its queues had before the first one moved. An abort leaves them there. */
+  readonly kept?: readonly { readonly name: string; readonly messages: number }[] | undefined;
   readonly hook?: 'begun' | 'done';
   readonly outageSeconds?: number;
   readonly moved?: MovedMessages;
@@ -30,6 +36,9 @@ export async function writeRecords(api: ManagementApi, records: readonly MoveRec
   if (records.length === 0) await deleteGlobalParameter(api, vhostMovesParameter);
   else await putGlobalParameter(api, vhostMovesParameter, { version: 1, moves: printJson(records) });
 }
+
+export const keptIn = ({ kept = [] }: MoveRecord): ReadonlyMap<string, number> =>
+  new Map(kept.map(({ name, messages }) => [name, messages]));
 
 /** False if the operator has opened the virtual host by hand, or deleted it. */
 export const isStillClosed = async (api: ManagementApi, { vhost, closed, access }: MoveRecord): Promise<boolean> =>

@@ -1,6 +1,6 @@
 // Passes the messages of one queue from one cluster to the other. Each is acknowledged only after its confirm.
 
-import { withoutDeliveryCounts } from '../../amqp/added-headers.js';
+import { withoutDeliveryCounts, withoutHeaders } from '../../amqp/added-headers.js';
 import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.js';
 import { Confirms } from '../../amqp/confirms.js';
 import { countQueue } from '../../amqp/count-queue.js';
@@ -64,14 +64,15 @@ export async function relayQueue(
       for (const delivery of deliveries) {
         const { tag, size, body, properties } = delivery;
         if (!allowsInexact) refuseInexact(delivery, losesProperties, inexact);
-        const message = type === 'quorum' ? withoutDeliveryCounts(delivery) : delivery;
+        const copy = type === 'quorum' ? withoutDeliveryCounts(delivery) : delivery;
+        const message = hasBinaryCorrelation(delivery) ? withoutHeaders(copy, [correlationHeader]) : copy;
         const isDirect = message.exchange === '' && fitsDefaultExchange(name, message);
         if (!isDirect) entrance ??= await openEntrance(api, vhost, name);
         if (budget !== undefined && !budget.take(body.length)) {
           await confirms.awaitAll();
           await budget.recount(body.length, signal).catch((error: unknown) => {
             // A resume copies the policies again.
-            const hint = `Raise the limit with a policy on ${from.side.name}, or abort.`;
+            const hint = `Raise the limit with a policy on ${from.side.record.from}.`;
             throw error instanceof CheckFailed ? Object.assign(error, { hint, accept: dropsExcess }) : error;
           });
         }
@@ -107,6 +108,31 @@ export async function relayQueue(
   }
 }
 
+/** Runs `work` while the first `count` messages of the queue are unacknowledged, and then returns them to it. */
+export async function whileHolding(
+  { side, session, queue }: End,
+  { count, polls, signal, progressed }: Omit<RelayOptions, 'moved'>,
+  work: () => Promise<void>,
+): Promise<void> {
+  if (count === 0) return work();
+  const guard = await MemoryGuard.open(side.api, side.vhost, queue.definition);
+  const reader = new QueueReader(session, queue.name, signal, guard);
+  try {
+    for await (const _ of reader.read(count, { polls })) progressed();
+    await work();
+    await reader.giveBack();
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
+}
+
+const correlationHeader = 'x-correlation-id';
+
+/** Its copy would be a byte array, which crashes the connection of each MQTT subscriber that gets it. */
+const hasBinaryCorrelation = ({ inexact, headerTypes }: Delivery): boolean =>
+  inexact !== undefined && headerTypes?.[correlationHeader] === 'bytes';
+
 /** A queue that refuses its excess needs no budget: the message then stays in the source. */
 function budgetOf({ side, session, queue }: End): LoadBudget | undefined {
   if (!hasLimit(queue) || queue.refuses) return undefined;
@@ -120,5 +146,10 @@ function refuseInexact(delivery: Delivery, losesProperties: boolean, accept: Acc
   const isConverted = losesProperties && isFromAmqp10(delivery);
   if (delivery.inexact === undefined && !isConverted) return;
   const reason = delivery.inexact?.reasons.join('; ') ?? `it came over AMQP 1.0, and its copy lacks ${amqp10Losses}`;
-  throw new CheckFailed(`the next one cannot be copied exactly: ${reason}`, { accept });
+  throw new CheckFailed(`the next one cannot be copied exactly: ${reason}`, {
+    ...(hasBinaryCorrelation(delivery) && {
+      hint: 'That is binary correlation data, as of MQTT 5, and a copy arrives without it. To keep it, abort, and let the consumers empty this queue before you move again.',
+    }),
+    accept,
+  });
 }

@@ -26,7 +26,7 @@ export const vhostMoveOverrides: DeclaredOverrides = {
   'refused-clients': 'continue even if the target refuses clients or definitions; a refused queue keeps its messages',
   'queued-messages': 'continue even if the queues of the target have messages already',
   'message-loss': 'continue even if messages may expire or be dropped, or lose properties',
-  'unreached-node': 'with abort: end the run although the target does not answer, and leave its messages there',
+  'unreached-node': 'with abort: end the run although messages cannot return, and leave them on the target',
 };
 
 export const moveVhostSpec = (openCluster: OpenCluster): OperationSpec<VhostMovePlan, VhostMoveFlags> => ({
@@ -39,5 +39,5 @@ export const moveVhostSpec = (openCluster: OpenCluster): OperationSpec<VhostMove
   texts: vhostMoveTexts,
   procedure: moveVhost(openCluster),
   programs: ({ options: { hookSwitch } }) => [{ option: 'hook-switch', argv: hookSwitch?.argv, where: 'local' }],
-  resumeReads: ['amqp-url', 'to-amqp-url', 'vhost', 'to'],
+  resumeReads: ['amqp-url', 'to-amqp-url', 'vhost', 'to', 'hook-switch'],
 });

@@ -1,3 +1,4 @@
+import { counted } from '../../format/prose.js';
 import type { RunTexts } from '../../runs/progress/run-texts.js';
 import { moveOptionsOf, type VhostMovePlan } from './options.js';
 
@@ -25,6 +26,9 @@ export const vhostMoveTexts: RunTexts<VhostMovePlan> = {
 export const stayingText = ({ options, vhostMove }: VhostMovePlan): string | undefined =>
   vhostMove?.staying &&
   `The messages of these queues and streams stay on ${moveOptionsOf(options).from}: ${vhostMove.staying}`;
+
+export const duplicatesText = (count: number): string =>
+  `Up to ${counted(count, 'message')} may be there twice, and consumers cannot tell by the flag redelivered.`;
 
 /** What the operator must do once the target serves. */
 export function nextSteps({ options, vhostMove }: VhostMovePlan): readonly string[] {

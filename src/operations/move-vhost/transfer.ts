@@ -8,12 +8,14 @@ import { asUnknown, CheckFailed, type CliError, NotFound, TimedOut, Unavailable 
 import { counted } from '../../format/prose.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { type QueueFacts, type QueuesByName, readQueueFacts } from '../../queues/rules/queue-facts.js';
+import { hasLimit } from '../../queues/rules/room.js';
 import { isServing } from '../../queues/shards.js';
 import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { isOfMajority } from '../../runs/nodes/majority-side.js';
 import { commandInCluster } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { relayQueue } from './relay-queue.js';
+import { keptIn } from './record.js';
+import { relayQueue, whileHolding } from './relay-queue.js';
 import { lanes, type Side } from './side.js';
 
 export interface Count {
@@ -34,6 +36,16 @@ export async function countQueues(side: Side, selects: (queue: QueueFacts) => bo
     return { queue, ready: answer?.ready, isHeld: Boolean(answer?.consumers) };
   };
   return mapSideBySide([...queues.entries()], count, 4 * lanes);
+}
+
+/** Leaves out the messages that a queue of the target had before the run. */
+export async function countMoved(side: Side, selects: (queue: QueueFacts) => boolean): Promise<readonly Count[]> {
+  const kept = keptIn(side.record);
+  return (await countQueues(side, selects)).map(({ queue, ready, isHeld }) => {
+    const less = (count: number) => Math.max(0, count - (kept.get(queue.name) ?? 0));
+    const counts = queue.counts && { messages: less(queue.counts.messages), ready: less(queue.counts.ready) };
+    return { queue: { ...queue, counts }, ready: ready && less(ready), isHeld };
+  });
 }
 
 export const silenceOf = (side: Side, counts: readonly Omit<Count, 'isHeld'>[]): string | undefined => {
@@ -117,7 +129,7 @@ export class Transfer {
 
   async #round(settledAt: number | undefined, attempt: Attempt): Promise<PollAnswer> {
     const { from, to } = this;
-    const counts = await countQueues(from, this.steps.selects);
+    const counts = await countMoved(from, this.steps.selects);
     // A slow quorum queue answers 0, so a fetch checks that if HTTP disagrees.
     const isDoubtful = ({ queue, ready }: Count) =>
       ready === 0 && queue.counts?.messages !== 0 && canFetch(queue) && !this.moved.has(queue.name);
@@ -152,15 +164,20 @@ export class Transfer {
     const there = await this.#receivers(filled);
     const isReady = ({ queue }: Count) => isServing(there.get(queue.name)?.definition.state ?? 'down');
     const { moving } = sessions;
-    const free = [...sessions.reading.keys()];
     const signal = AbortSignal.any([from.engine.signal, stop.signal]);
     const all = filled.reduce((sum, { ready = 0 }) => sum + ready, this.total);
+    // An acknowledgement covers all earlier messages of its connection, so those that stay need another.
+    const kept = keptIn(from.record);
+    const width = filled.some(({ queue }) => kept.has(queue.name)) ? lanes / 2 : lanes;
+    const free = [...Array(width).keys()];
     const moveOne = async ({ queue, ready }: Count) => {
       const { name } = queue;
       const lane = free.pop() ?? 0;
       moving.add(name);
       const [reading, writing, receiver] = [sessions.reading[lane], sessions.writing[lane], there.get(name)];
-      if (!reading || !writing || !receiver) throw new CheckFailed('the connections of the move have ended');
+      const holding = sessions.reading[lanes - 1 - lane];
+      if (!reading || !writing || !holding || !receiver)
+        throw new CheckFailed('the connections of the move have ended');
       const moved = (messages: number, mayExpire: boolean) => {
         this.moved.set(name, (this.moved.get(name) ?? 0) + messages);
         if (mayExpire) this.expiring.add(name);
@@ -178,7 +195,18 @@ export class Transfer {
         { side: from, session: reading, queue },
         { side: to, session: writing, queue: receiver },
       ] as const;
-      await relayQueue(...ends, { count: ready || 1, polls, signal, progressed, moved });
+      const options = { count: ready || 1, polls, signal, progressed, moved };
+      const relay = () => relayQueue(...ends, options);
+      // Unacknowledged messages count against no length limit. That is how a queue came to exceed it before the move.
+      const needsRoom = to.record.role === 'source' && to.record.closed && receiver.refuses && hasLimit(receiver);
+      const withRoom = async () => {
+        const present = needsRoom ? ((await writing.probe(name))?.ready ?? 0) : 0;
+        const count = Math.max(1, Math.min(options.count, receiver.maxLength));
+        if (!needsRoom || (present + options.count <= receiver.maxLength && !Number.isFinite(receiver.maxBytes)))
+          return relay();
+        return whileHolding(ends[1], { ...options, count: present }, () => relayQueue(...ends, { ...options, count }));
+      };
+      await whileHolding({ ...ends[0], session: holding }, { ...options, count: kept.get(name) ?? 0 }, withRoom);
       this.moved.set(name, this.moved.get(name) ?? 0);
       moving.delete(name);
       free.push(lane);
@@ -206,7 +234,7 @@ export class Transfer {
       }
     };
     try {
-      await Promise.race([mapSideBySide(order, (count) => moveOne(count).catch(stopAll), lanes), watch()]);
+      await Promise.race([mapSideBySide(order, (count) => moveOne(count).catch(stopAll), width), watch()]);
     } catch (error) {
       this.failures++;
       if (error instanceof CheckFailed) await demandQueues();

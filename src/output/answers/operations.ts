@@ -48,7 +48,7 @@ const ended = {
   accept: object({ override: text, findings: texts }),
   nodes: mapOf(text),
   ...each(number, 'seconds waited asleep'),
-  moved: object({ messages: integer, exact: boolean }),
+  moved: object({ messages: integer, exact: boolean, duplicates: integer }),
   ...each(texts, 'missing_members split_members'),
   application_warnings: objects(verdict),
   application_outages: objects({

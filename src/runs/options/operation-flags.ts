@@ -26,6 +26,7 @@ export interface OperationFlags {
   readonly soak?: number | undefined;
   readonly 'hook-before'?: readonly string[] | undefined;
   readonly 'hook-after'?: readonly string[] | undefined;
+  readonly 'hook-switch'?: readonly string[] | undefined;
   readonly 'hook-on'?: Hook['where'];
   readonly 'state-timeout'?: Readonly<Record<string, number>>;
   readonly 'backup-dir'?: string | undefined;
@@ -87,6 +88,13 @@ export function runOptionsOf(kind: RunKind, flags: OperationFlags): RunOptions {
     coldBackup,
     overrides: overridesOf(flags),
   };
+}
+
+/** Its path is absolute, because a resume may run in another directory. */
+export function switchHookOf(flags: OperationFlags): Pick<RunOptions, 'hookSwitch'> {
+  const [program, ...words] = flags['hook-switch'] ?? [];
+  if (!program) return {};
+  return { hookSwitch: { argv: [program.includes('/') ? resolve(program) : program, ...words], where: 'local' } };
 }
 
 /** Throws UsageError for an `--erlang` that no run can install. */

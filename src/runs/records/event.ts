@@ -96,6 +96,8 @@ export const verdictEvent = (verdict: Verdict): RunEventBody => ({ event: 'verdi
 export interface MovedMessages {
   readonly messages: number;
   readonly exact: boolean;
+  /** From `move-vhost`: at most so many of them are there twice. Absent if unknown. */
+  readonly duplicates?: number;
 }
 
 /** The shape of every event: a stable interface, versioned by `version`. */

@@ -237,3 +237,15 @@ const outOfServiceStates: ReadonlySet<string> = new Set([
   ...nodeStates.slice(nodeStates.indexOf('drain')),
   ...membershipStates,
 ]);
+
+/** Changes the stored plan, because the arguments of a hook are not for the events. Throws FileError. */
+export function replaceSwitchHook(
+  fileOfRun: (name: string) => string,
+  hookSwitch: Plan['options']['hookSwitch'],
+): void {
+  const file = fileOfRun(planFile);
+  withFileError(file, () => {
+    const stored = JSON.parse(readFileSync(file, 'utf8')) as Plan;
+    writeAtomically(file, JSON.stringify({ ...stored, options: { ...stored.options, hookSwitch } }));
+  });
+}

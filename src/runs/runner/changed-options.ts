@@ -5,12 +5,13 @@ import { andMore } from '../../text/first-few.js';
 import type { Consent } from '../engine/consent.js';
 import type { Engine } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
-import { type OperationFlags, overridesOf } from '../options/operation-flags.js';
+import { type OperationFlags, overridesOf, switchHookOf } from '../options/operation-flags.js';
 import type { RunEvent } from '../records/event.js';
+import { replaceSwitchHook } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 
 /** The run options that `resume` and `abort` may change. */
-export interface ChangedOptions extends Pick<RunOptions, 'timeouts' | 'overrides'> {
+export interface ChangedOptions extends Pick<RunOptions, 'timeouts' | 'overrides' | 'hookSwitch'> {
   /** --accept was given. */
   readonly accepts?: boolean;
   /** What it accepts, once the run is found. */
@@ -24,6 +25,7 @@ export const changedOptionsOf = (flags: OperationFlags): ChangedOptions => ({
   timeouts: flags['state-timeout'] ?? {},
   overrides: overridesOf(flags),
   accepts: flags.accept === true,
+  ...switchHookOf(flags),
 });
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
@@ -56,6 +58,7 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], chan
     ...(plan.baseline !== undefined && { baseline: withoutQueues(plan.baseline, gone) }),
     options: {
       ...options,
+      ...(changed.hookSwitch && { hookSwitch: changed.hookSwitch }),
       timeouts: Object.assign({}, options.timeouts, ...timeouts, changed.timeouts) as RunOptions['timeouts'],
       overrides: [...new Set([...overrides, ...changed.overrides])],
     },
@@ -63,7 +66,9 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], chan
 }
 
 /** Journals the changed options for later calls of `resume`. */
-export function journalChangedOptions(engine: Engine, { timeouts, overrides, accepts, consent }: ChangedOptions): void {
+export function journalChangedOptions(engine: Engine, changed: ChangedOptions): void {
+  const { timeouts, overrides, accepts, consent, hookSwitch } = changed;
+  if (hookSwitch) replaceSwitchHook(engine.file, hookSwitch);
   const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
   if (limits.length > 0) {
     engine.emit({ event: 'note', message: `--state-timeout ${limits.join(',')} was given to resume`, timeouts });

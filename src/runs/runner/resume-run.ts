@@ -2,7 +2,7 @@ import { messageOf } from '../../checks/finding.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
+import { commandToType, lines } from '../../text/advice.js';
 import type { RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
@@ -84,8 +84,12 @@ export async function continueRun(
 async function assertProgramsStart({ run, plan }: ResumableRun, takeOver: boolean): Promise<void> {
   const [blocker] = await programVerdicts(plan);
   if (blocker === undefined) return;
+  const type = (action: string) => commandToType(commandOfRun(plan.options), [action], { 'take-over': takeOver });
   throw new CheckFailed(`run ${run} cannot go on here: ${blocker.problem}`, {
-    hint: `Resume it on a machine that has this program, or abort it: ${commandToType(commandOfRun(plan.options), ['abort'], { 'take-over': takeOver })}`,
+    hint: lines(
+      plan.options.hookSwitch && `If the hook has another path here: ${type('resume')} --hook-switch PROGRAM`,
+      `Resume it on a machine that has this program, or abort it: ${type('abort')}`,
+    ),
   });
 }
 

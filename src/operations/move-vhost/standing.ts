@@ -1,0 +1,86 @@
+// Finds out whether the target serves: before the run, and when the record of the source may be outdated.
+
+import { listFeatureFlags } from '../../api/feature-flags.js';
+import { connectionLimit } from '../../api/limits.js';
+import { listQueues } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
+import { tagsOf } from '../../api/users.js';
+import { getVhost } from '../../api/vhosts.js';
+import { memberNames } from '../../cluster/discovery.js';
+import { isRelayUser } from '../../definitions/own-objects.js';
+import { asUnknown } from '../../errors.js';
+import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import { followMajority } from '../../runs/nodes/majority-side.js';
+import { connectionsIn } from '../../runs/vhosts/connections.js';
+import { hasKhepri } from '../../versions/khepri.js';
+import { readDefinitions } from './definitions.js';
+import type { OpenCluster } from './options.js';
+import { type MoveRecord, readRecords } from './record.js';
+import type { Side } from './side.js';
+
+/**
+ * Records once whether the target serves applications of its own. The copy of a rehearsal does not count. Call it
+ * before the first change; for a run that began without this record, it judges by what is left to see.
+ */
+export async function noteServed(source: Side, target: Side): Promise<void> {
+  const { vhost, served, closed, earlier } = target.record;
+  if (served !== undefined) return;
+  const [ours, theirs] = await Promise.all([
+    readDefinitions(source.cluster, vhost),
+    readDefinitions(target.cluster, vhost),
+  ]);
+  const wasOpen = theirs.vhost !== undefined && (closed ? !earlier : theirs.limits['max-connections'] !== 0);
+  const { counted } = source.record;
+  const queues = new Set([...ours.queues, ...(counted ?? [])].map(({ name }) => name));
+  const administrators = theirs.users.filter((user) => tagsOf(user).includes('administrator'));
+  const users = new Set([...ours.permissions.map(({ user }) => user), ...administrators.map(({ name }) => name)]);
+  const isUsed = async () =>
+    theirs.queues.some(({ name, counts }) => !queues.has(name) || (counted === undefined && counts?.messages)) ||
+    theirs.permissions.some(({ user }) => !users.has(user)) ||
+    (await connectionsIn(target, vhost, theirs.permissions)).some(({ user }) => !isRelayUser(user));
+  await target.save({ served: wasOpen && (await isUsed()) });
+}
+
+export interface TargetAnswer {
+  readonly isOpen: boolean;
+  /** Its record of the virtual host. A finished move leaves none. */
+  readonly record: MoveRecord | undefined;
+}
+
+/** Changes nothing. Undefined if the target does not answer within seconds, or its address leads to another cluster. */
+export function askTarget(source: Side, openCluster: OpenCluster): Promise<TargetAnswer | undefined> {
+  const { vhost, run, to, peers, counted = [] } = source.record;
+  const ask = async () => {
+    const cluster = await openCluster(to);
+    await followMajority(cluster);
+    const { api } = cluster;
+    const members = await memberNames(api);
+    const record = (await readRecords(api, members)).find((one) => one.vhost === vhost);
+    if (!members.some((name) => peers.includes(name)) || (record?.run === run && record.role === 'source')) return;
+    const exists = await isFound(getVhost(api, vhost));
+    const isOpen = exists && record?.access === undefined && (await connectionLimit(api, vhost)) !== 0;
+    if (record !== undefined || !isOpen || counted.length === 0) return { isOpen, record };
+    // A blank cluster with the same names lacks the queues that have moved.
+    const names = new Set((await listQueues(api, vhost, ['name'])).map(({ name }) => name));
+    return counted.some(({ name }) => names.has(name)) ? { isOpen, record } : undefined;
+  };
+  return withTimeLimit(source.engine.clock, 5, ask()).catch(asUnknown);
+}
+
+/** True if the target serves although the record of the source has both sides closed. An abort may have opened it. */
+export const servesUnrecorded = ({ record: { closed, opened } }: Side, answer: TargetAnswer | undefined): boolean =>
+  closed !== undefined && !opened && answer?.isOpen === true && !answer.record?.ended;
+
+/** True if this run has opened the target, and the end of a partition has taken that out of the source's record. */
+export const hasFinished = (source: Side, answer: TargetAnswer | undefined): boolean =>
+  servesUnrecorded(source, answer) && source.record.counted !== undefined && !answer?.record?.closed;
+
+/**
+ * True if the target can have opened without a trace in the record of the source. Only Mnesia forgets writes, and the
+ * run makes sure that all members have `arrived` before it goes on.
+ */
+export async function mayBeOutdated({ api, version, record }: Side): Promise<boolean> {
+  if (record.members.length === 1 || (record.arrived ?? record.hook) === undefined) return false;
+  const flags = await listFeatureFlags(api).catch(asUnknown);
+  return !hasKhepri({ flags, members: [{ overview: { rabbitmq_version: version } }] });
+}
