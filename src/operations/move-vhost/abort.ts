@@ -18,7 +18,7 @@ import { readDefinitions } from './definitions.js';
 import type { OpenCluster, VhostMovePlan } from './options.js';
 import { isStillClosed, keptIn } from './record.js';
 import { moveCommand, type Side } from './side.js';
-import { askTarget, hasFinished, mayBeOutdated, noteServed, servesUnrecorded } from './standing.js';
+import { askTarget, hasFinished, mayBeOutdated, noteServed, openAsBefore, servesUnrecorded } from './standing.js';
 import { keepLeases, Transfer } from './transfer.js';
 
 /** Seconds for which the clients stay out while no message returns. */
@@ -166,11 +166,11 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
   await source.open();
   // What the clients of the target publish from now on is theirs.
   await source.save({ ended: true });
-  if (target.record.served) await target.open();
+  await openAsBefore(target);
   const standing = target.record.closed
     ? `It stays closed on ${to}. To open it for a rehearsal: ${await target.openingCommand()}`
     : target.record.served &&
-      `${to} is open for the applications that it had before the run. It keeps the copied definitions and users.`;
+      `${to} is open again for the users that it had before the run. It keeps the other copied definitions.`;
   return { ...words, hint: lines(words.hint || undefined, standing) };
 }
 

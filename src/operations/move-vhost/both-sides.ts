@@ -125,7 +125,7 @@ async function cleanUp(source: Side, target: Side): Promise<void> {
     await returnPermissions(side);
   }
   if (!target.isStored) return;
-  const { closed, earlier, access, borrowed, kept, ...names } = target.record;
+  const { closed, earlier, access, borrowed, kept, newcomers, ...names } = target.record;
   const stays = closed || (names.served && !source.record.opened);
   await target.store(earlier ?? (stays ? { ...names, closed, ended: true } : undefined));
 }

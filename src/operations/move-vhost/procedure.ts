@@ -11,7 +11,7 @@ import { Move } from './move.js';
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
 import { planMove } from './plan.js';
 import type { Side } from './side.js';
-import { askTarget, hasFinished } from './standing.js';
+import { askTarget, hasFinished, openAsBefore } from './standing.js';
 import { closedVhosts, progressOf } from './status.js';
 
 /** Moves a virtual host to another cluster. Each message is in the source, in the target or in both, and at most one serves. */
@@ -94,10 +94,10 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
 
 /** A pause before the first message has moved need not keep out the applications that the target had. */
 async function letOwnClientsIn(target: Side | undefined): Promise<void> {
-  if (!target?.record.served || !target.record.closed) return;
+  if (target === undefined) return;
   const warn = (error: unknown) =>
     asUnknown(error) ?? target.warn(`${target.name} keeps its own clients out until you resume or abort this run`);
-  await withTimeLimit(target.engine.clock, 5, target.open()).catch(warn);
+  await withTimeLimit(target.engine.clock, 5, openAsBefore(target)).catch(warn);
 }
 
 /** Without a hook, nothing has sent the applications to the target yet. */

@@ -18,6 +18,8 @@ export interface MoveRecord extends VhostMove, AccessRecord {
   readonly arrived?: { readonly messages: number; readonly surplus: number } | undefined;
   /** In the target: it served applications of its own before the run, so an abort opens it again. */
   readonly served?: boolean | undefined;
+  /** In a target that served: the users of the source who had no permission there. */
+  readonly newcomers?: readonly string[] | undefined;
   /** In the target: the messages that its queues had before the first one moved. An abort leaves them there. */
   readonly kept?: readonly { readonly name: string; readonly messages: number }[] | undefined;
   readonly hook?: 'begun' | 'done';

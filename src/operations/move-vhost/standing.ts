@@ -2,6 +2,7 @@
 
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { connectionLimit } from '../../api/limits.js';
+import { deletePermission } from '../../api/permissions.js';
 import { listQueues } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { tagsOf } from '../../api/users.js';
@@ -38,7 +39,18 @@ export async function noteServed(source: Side, target: Side): Promise<void> {
     theirs.queues.some(({ name, counts }) => !queues.has(name) || (counted === undefined && counts?.messages)) ||
     theirs.permissions.some(({ user }) => !users.has(user)) ||
     (await connectionsIn(target, vhost, theirs.permissions)).some(({ user }) => !isRelayUser(user));
-  await target.save({ served: wasOpen && (await isUsed()) });
+  const permitted = new Set([target.user, ...theirs.permissions.map(({ user }) => user)]);
+  const newcomers = ours.permissions.flatMap(({ user = '' }) => (permitted.has(user) ? [] : user));
+  await target.save(wasOpen && (await isUsed()) ? { served: true, newcomers } : { served: false });
+}
+
+/** Opens a target that served, without the permissions that the run has copied: no client may get into both sides. */
+export async function openAsBefore(target: Side): Promise<void> {
+  const { vhost, served, closed, newcomers = [] } = target.record;
+  if (!served || !closed) return;
+  await target.verify();
+  for (const user of newcomers) await isFound(deletePermission(target.api, vhost, user));
+  await target.open();
 }
 
 export interface TargetAnswer {
