@@ -26,6 +26,7 @@ export const faults = {
       await scene.lab.heal();
     },
   },
+  restart: { begin: (victim) => victim.stopBroker().then(() => victim.startBroker()), heal: async () => {} },
   alarm: {
     begin: (victim) => toolSays(victim, 'set_disk_free_limit', '100000GB'),
     // This fails if the run has stopped the node, which ends the alarm too.

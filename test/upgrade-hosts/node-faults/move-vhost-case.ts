@@ -1,12 +1,14 @@
 // Plays a row of move-vhost: from blue to green, of which one has three nodes and suffers the fault.
+// Green serves another application in the same virtual host.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lab } from '../../lab/lab.js';
 import { stopwatch } from '../../lab/report.js';
 import { until } from '../../lab/until.js';
+import { Clients } from './clients.js';
 import { Judge } from './judge.js';
 import type { Row } from './rows.js';
 import { heal, isOver, keepEvidence, results, typeUntilFault, wayOut } from './run-case.js';
@@ -33,10 +35,15 @@ export class MoveCase {
   readonly #green: Scene;
   readonly #strike: Strike;
   readonly #judge: Judge;
-  readonly #restarts: boolean;
+  readonly #ending: string | undefined;
+  /** The application that green has before the move. */
+  readonly #billing: Clients;
   #isWatching = true;
 
-  /** `name` is `move-vhost-SIDE STATE[/midway] FAULT VICTIM CLUSTER [abort|restart]`. SIDE has the three nodes. */
+  /**
+   * `name` is `move-vhost-SIDE STATE[/midway] FAULT VICTIM CLUSTER [abort|restart|undone]`. SIDE has the three nodes.
+   * With `undone`, the victim wins the partition after the move has ended, and brings the lock back.
+   */
   constructor(three: Lab, one: Lab, name: string) {
     const [side, moment = '', fault, victim, cluster, ending] = name.split(' ');
     const [state, point] = moment.split('/');
@@ -49,7 +56,8 @@ export class MoveCase {
     [this.#blue, this.#green] = side === 'move-vhost-source' ? [struck, spared] : [spared, struck];
     this.#strike = new Strike(struck, ending === 'abort' ? { ...row, ending } : row);
     this.#judge = new Judge(struck, row);
-    this.#restarts = ending === 'restart';
+    this.#ending = ending;
+    this.#billing = new Clients(struck.vhost, { username: 'billing', password: this.#green.lab.password });
     const config = `default = "blue"\n${entry('blue', this.#blue.lab)}${entry('green', this.#green.lab)}`;
     writeFileSync(terminal.operator.configFile, config);
   }
@@ -70,7 +78,8 @@ export class MoveCase {
     appendFileSync(join(results, 'verdicts'), `${row.name} (${seconds()}): ${verdict}\n`);
     for (const side of problems.length === 0 ? [this.#blue, this.#green] : []) {
       await side.close();
-      if ((await side.names('users')).includes('app')) await side.ask('DELETE', 'users/app');
+      for (const user of await side.names('users'))
+        if (['app', 'billing'].includes(user)) await side.ask('DELETE', `users/${user}`);
     }
     return problems;
   }
@@ -79,10 +88,18 @@ export class MoveCase {
     const [blue, green] = [this.#blue, this.#green];
     const { vhost, clients } = blue;
     await blue.open();
-    await blue.ask('PUT', `vhost-limits/${vhost}/max-connections`, { value: limit['max-connections'] });
+    await green.ask('PUT', `vhosts/${vhost}`, {});
+    for (const side of [blue, green])
+      await side.ask('PUT', `vhost-limits/${vhost}/max-connections`, { value: limit['max-connections'] });
+    await green.ask('PUT', 'users/billing', { password: green.lab.password, tags: '' });
+    await green.ask('PUT', `permissions/${vhost}/billing`, { configure: '.*', write: '.*', read: '.*' });
+    await this.#billing.through(green.lab.hosts[1] ?? green.witness, async (channel) => {
+      await channel.assertQueue('ledger');
+      await channel.bindQueue('ledger', 'amq.direct', 'ledger');
+      await this.#billing.publish(channel, 'ledger', 100);
+    });
     // The queues that a run declares live on the node that it asks.
     const isGreenPrepared = this.#strike.scene === green && this.#strike.row.victim === 'leader';
-    if (isGreenPrepared) await green.ask('PUT', `vhosts/${vhost}`, {});
     for (const side of isGreenPrepared ? [blue, green] : [blue]) {
       for (const [name, type] of Object.entries(queues)) {
         const queue = { durable: true, arguments: { 'x-queue-type': type } };
@@ -92,9 +109,14 @@ export class MoveCase {
       await side.ask('DELETE', `permissions/${vhost}/${side.lab.username}`);
     }
     for (const name of Object.keys(queues)) {
-      await clients.through(blue.witness, (channel) => clients.publish(channel, name, blue.backlog));
-      clients.keepPublishing([...blue.lab.hosts, ...green.lab.hosts], name);
+      // A restart may drop these, but not without a word.
+      const persistent = name !== 'invoices' || this.#strike.row.fault !== 'restart';
+      clients.areExposed = !persistent;
+      await clients.through(blue.witness, (channel) => clients.publish(channel, name, blue.backlog, { persistent }));
+      clients.areExposed = false;
     }
+    for (const name of Object.keys(queues)) clients.keepPublishing([...blue.lab.hosts, ...green.lab.hosts], name);
+    if (this.#ending === 'undone') clients.crowd(blue.third);
   }
 
   async #play(): Promise<Said> {
@@ -102,7 +124,8 @@ export class MoveCase {
     const { terminal } = scene;
     const next = (said: Said, seconds: number) =>
       `${wayOut(said, row.ending).replace(/ --state-timeout \S+/, '')} ${limits(seconds)}`;
-    let line = `rabbitctl -C blue move-vhost -p ${scene.vhost} --to green ${limits(20)}`;
+    let line = `rabbitctl -C blue move-vhost -p ${scene.vhost} --to green --allow-queued-messages --allow-target-clients ${limits(20)}`;
+    if (row.state === 'hook-switch') line += ` --hook-switch 'sleep 5'`;
     // A hook that fails pauses the run when all messages are on green.
     if (row.state === 'move-back') line = next(await terminal.type(`${line} --hook-switch false`), 20);
     let { running } = await typeUntilFault(this.#strike, line);
@@ -114,10 +137,19 @@ export class MoveCase {
     }
     await heal(scene, row);
     let said = await running;
+    if (this.#ending === 'undone') {
+      const hasLock = async () => (await scene.names('global-parameters')).includes('rabbitctl_lock');
+      await until('the lock to come back', hasLock, { seconds: 90, every: 1000 });
+      await sleep(10_000);
+      said = await terminal.type('rabbitctl -C blue move-vhost abort --take-over');
+      assert.match(said.text, /the two records disagree/);
+    }
     for (let tries = 0; !isOver(said); tries++) {
       assert(tries < 3, `the printed commands do not end the run: ${said.lastWords}`);
       said = await terminal.type(next(said, 60));
     }
+    if (row.fault === 'restart')
+      assert.match(readFileSync(terminal.transcript, 'utf8'), /lack messages.*invoices.*abort first/s);
     return said;
   }
 
@@ -135,7 +167,7 @@ export class MoveCase {
       assert(!(await this.#accepts(closed)), 'both serve');
     };
     await judge.demand(`only ${named} serves`, servesAlone);
-    if (this.#restarts) {
+    if (this.#ending === 'restart') {
       const hosts = [...blue.lab.hosts, ...green.lab.hosts];
       await Promise.all(hosts.map((host) => host.stopBroker()));
       await Promise.all(hosts.map((host) => host.startBroker()));
@@ -151,6 +183,13 @@ export class MoveCase {
       terminal.note(counts);
       assert(missing.length === 0, `${counts}; from ${missing[0]} to ${missing.at(-1)}`);
       assert(twice === 0 || /twice|duplicate/.test(lastWords), `${counts}, but the last words admit no duplicate`);
+      const admitted = Number(/Up to (\d+) message/.exec(lastWords)?.[1] ?? twice);
+      assert(twice <= admitted, `${counts}, but the last words admit only ${admitted}`);
+    });
+    await judge.demand('the other application connects to green, and has all its messages', async () => {
+      const numbers = await this.#billing.takeAll(green.witness, 'ledger');
+      assert.deepEqual(numbers, [...Array(100).keys()]);
+      assert.deepEqual(await green.ask('GET', `vhost-limits/${vhost}`), [{ vhost, value: limit }]);
     });
     await judge.demand('nothing is left', async () => {
       const lists = ['users', 'global-parameters', 'exchanges?disable_stats=true'];

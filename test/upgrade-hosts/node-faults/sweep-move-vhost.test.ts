@@ -17,7 +17,12 @@ const rows = [
   'target let-in kill asked 4.3',
   'source last-messages kill leader 4.3 restart',
   'target move-back/midway kill leader 4.3 abort',
+  'target move/midway restart leader 4.3',
+  'target hook-switch restart leader 4.3 abort',
   'target move/midway partition leader autoheal abort',
+  'target move/midway partition leader autoheal',
+  'source move/midway partition leader autoheal',
+  'source hook-switch partition third autoheal undone',
 ].map((row) => `move-vhost-${row}`);
 
 const selected = rows.filter((name) => new RegExp(process.env.RABBITCTL_FAULT_ROWS ?? '').test(name));
