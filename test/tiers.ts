@@ -69,6 +69,7 @@ export const sweepFiles = [
   'hosts/migrate-queues-mirrored.test.ts',
   'hosts/migrate-queues-scale.test.ts',
   'hosts/mirrors-without-statistics.test.ts',
+  'hosts/move-vhost/endings.test.ts',
   'hosts/move-vhost-guards.test.ts',
   'hosts/move-vhost-old.test.ts',
   'hosts/moved-messages.test.ts',
