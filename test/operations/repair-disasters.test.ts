@@ -119,6 +119,17 @@ describe('a lost majority', () => {
     expect((await scene.use('resume', { changed: { timeouts: {}, overrides: [override] } })).code).toBe(0);
   });
 
+  it('--accept deletes only the lost queues that the pause named', async () => {
+    const says = { forget: `lost ${btoa('/\0far')}` };
+    const scene = opened(openLostMajority(says));
+    const changed = { timeouts: {}, overrides: [], accepts: true };
+    expect((await scene.use('run')).code).toBe(75);
+    says.forget += `\nlost ${btoa('/\0further')}`;
+    expect((await scene.use('resume', { changed })).code).toBe(75);
+    expect(endedOf(scene)).toContain('far, further');
+    expect((await scene.use('resume', { changed })).code).toBe(0);
+  });
+
   it.each([
     ['rabbitmq', 'free 9000000\noutside 9000000 /var/lib/rabbitmq'],
     ['rabbitmq', 'free 10\noutside 9000000 /var/lib/rabbitmq'],

@@ -36,7 +36,7 @@ export function lastOffer(events: readonly RunEvent[]): Consent | undefined {
 }
 
 /** A blocker's text changes with the objects that it names. */
-const findingOf = ({ node, problem }: Verdict): string => (node ? `${node}: ${problem}` : problem);
+export const findingOf = ({ node, problem }: Verdict): string => (node ? `${node}: ${problem}` : problem);
 
 const isLiftable = ({ level, override }: Verdict): boolean => level === 'blocker' && override !== undefined;
 

@@ -11,7 +11,7 @@ import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { lines } from '../../text/advice.js';
-import { consentTo, lastOffer, liftAccepted } from '../engine/consent.js';
+import { consentTo, findingOf, lastOffer, liftAccepted, wasNamed } from '../engine/consent.js';
 import { type Engine, Paused, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
@@ -51,7 +51,7 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
     const ofLinks = await checkEndedLinks(cluster, spec, runNodes, found.plan);
     return { ...found, verdicts: [...found.verdicts, ...ofLinks, ...(part.compare?.(found.plan) ?? [])].map(lift) };
   });
-  const plan = { ...checked.plan, ...(accepted?.length && { accepted }) };
+  const plan = accepted?.length ? withConsent(checked, accepted) : checked.plan;
   const { tryPlan } = spec.procedure;
   const tries = tryPlan !== undefined && !checked.verdicts.some(isBlocker);
   const tried = tries ? await whole.withConsole((console) => tryPlan(console, runNodes, plan)) : [];
@@ -75,6 +75,21 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
       console.print(`\n${planText(spec, plan, console.screen.warnings?.add(verdicts) ?? verdicts)}\n`);
     return runPlan({ ...console, cluster }, spec, newRunId(console.clock.now()), runNodes, { plan, verdicts });
   });
+}
+
+/** The steps cannot work around too few replicas or a small disk unless they have the override. */
+function withConsent({ plan, verdicts }: PlanResult, accepted: readonly string[]): Plan {
+  const needed = verdicts.flatMap((verdict) =>
+    (verdict.override === 'unavailable-queues' || verdict.override === 'small-disk') &&
+    wasNamed(accepted, findingOf(verdict))
+      ? verdict.override
+      : [],
+  );
+  return {
+    ...plan,
+    accepted,
+    options: { ...plan.options, overrides: [...new Set([...plan.options.overrides, ...needed])] },
+  };
 }
 
 function partSpec(whole: OperationSpec, kind: RunKind): OperationSpec {

@@ -76,7 +76,7 @@ export function describeLosses(lab: () => Lab): void {
       expect(await ends(75, ['resume'])).toContain('fewer messages arrived than were held');
       expect(Object.keys(await scene.types())).toContain(holding);
       await scene.connect();
-      expect(await ends(0, ['resume', '--allow-shortfall'])).toContain('2 messages expired or went missing');
+      expect(await ends(0, ['resume', '--accept'])).toContain('2 messages expired or went missing');
     });
 
     test('finish pauses on a shortfall, and explains the skipped comparison once a client connects', async () => {
@@ -86,6 +86,22 @@ export function describeLosses(lab: () => Lab): void {
       expect(await ends(75, on('finish'))).toContain('orders (8 before the move, 5 after it)');
       await scene.connect(scene.into);
       expect(await ends(0, ['resume'])).toMatch(/Counts were not compared.*had confirmed it/s);
+    });
+
+    test('--accept lets only the named queue drop its excess', async () => {
+      for (const name of ['jobs', 'orders']) await scene.fill(name, 20);
+      await ends(0, on('run', '--into', scene.into, '--skip-federation'));
+      const limitBoth = (pattern: string) =>
+        scene.in('PUT', 'policies/V/short', { pattern, priority: 9, definition: { 'max-length': 5 } }, scene.into);
+      await ends(137, on('finish'), (write) => write.includes('"state":"move-out"'));
+      await limitBoth('^(jobs|orders)$');
+      const first = /queue (\w+) would hold 20 messages.*resume --accept/s.exec(await ends(75, ['resume']))?.[1];
+      const second = first === 'jobs' ? 'orders' : 'jobs';
+      expect(await ends(75, ['resume', '--accept'])).toContain(`queue ${second} would hold 20 messages`);
+      await limitBoth(`^${first}$`);
+      await ends(0, ['resume']);
+      expect(bodies(await scene.drain(second, scene.into))).toEqual(numbers(20));
+      expect(await scene.drain(first ?? '', scene.into)).toHaveLength(5);
     });
 
     // A quorum queue takes more than its limit before it refuses, so the run can pause in the move or in the clean-up.

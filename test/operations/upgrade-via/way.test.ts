@@ -319,8 +319,22 @@ describe('a run', () => {
     expect((await scene.use('run', { meanwhile: { stop: retain } })).code).toBe(75);
     expect(endedOf(scene)).toContain('has 2 retained messages');
     expect(milestones(scene)).not.toContain('khepri_db');
-    expect((await scene.use('resume', { changed: { timeouts: {}, overrides: ['retained-loss'] } })).code).toBe(0);
+    expect((await scene.use('resume', { changed: { timeouts: {}, overrides: [], accepts: true } })).code).toBe(0);
     expectArrived(scene);
+  });
+
+  it('--accept lifts the blocker of one hop, and the next hop pauses again', async () => {
+    const scene = open();
+    const shrink = () => {
+      const queue = scene.world.queues.find(({ type }) => type === 'quorum');
+      if (queue && versionsIn(scene).includes('3.13.7')) queue.members = queue.members.slice(0, 2);
+    };
+    expect((await scene.use('run', { meanwhile: { hop: shrink } })).code).toBe(75);
+    expect(endedOf(scene)).toMatch(/step 2 of 3.*found 1 blocker.*for this step only: .* resume --accept/);
+    const changed = { timeouts: {}, overrides: [], accepts: true };
+    expect((await scene.use('resume', { changed })).code, endedOf(scene)).toBe(75);
+    expect(endedOf(scene)).toMatch(/step 3 of 3.*found 1 blocker/);
+    expect((await scene.use('resume', { changed })).code, endedOf(scene)).toBe(0);
   });
 
   it('waits for a blocker that passes', async () => {

@@ -36,6 +36,16 @@ it('a deleted queue pauses the run with its name and the next step; the override
   expect(await scene.use('resume', { changed: allowed })).toMatchObject({ code: 0 });
 });
 
+it('--accept covers the queue that the pause named, and not one that is deleted afterwards', async () => {
+  const { scene } = await withDeletedQueue();
+  const changed = { timeouts: {}, overrides: [], accepts: true };
+  const later = scene.world.queues.shift();
+  expect(await scene.use('resume', { changed })).toMatchObject({ code: 75 });
+  expect(endedOf(scene)).toContain(later?.name);
+  expect(await scene.use('resume')).toMatchObject({ code: 75 });
+  expect(await scene.use('resume', { changed })).toMatchObject({ code: 0 });
+});
+
 it('the override also works with a short timeout', async () => {
   const { scene } = await withDeletedQueue();
   expect(await scene.use('resume', { changed: { ...allowed, timeouts: { verify: 5 } } })).toMatchObject({ code: 0 });

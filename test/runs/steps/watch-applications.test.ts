@@ -48,7 +48,6 @@ function refusedClient({ world }: Scene, detail = wrongType(), intervalMs = 2000
 const ended = ({ events }: Scene) => events.findLast((event) => event.event === 'ended');
 const warnings = (scene: Scene) => ended(scene)?.applicationWarnings?.map(({ message }) => message) ?? [];
 const stops = (scene: Scene) => statesOf(scene).filter((state) => state === 'stop').length;
-const accept = { changed: { timeouts: {}, overrides: ['refused-clients'] } } as const;
 
 it.each([
   ['upgrade', 1],
@@ -78,20 +77,26 @@ it('a resumed run waits for a client that retries slowly', async () => {
   expect(stops(scene)).toBe(1);
 });
 
-it('a way remembers its consumers and an accepted refusal across its hops', async () => {
-  const scene = prepareWay(open(wayFrom('3.12.13-1')));
-  const { begin } = refusedClient(scene);
-  scene.world.consumers = [scene.world.queues[0]?.name ?? ''];
-  const start = () => {
-    begin();
-    scene.world.consumers = [];
-  };
-  expect(await scene.use('run', { meanwhile: { start } })).toMatchObject({ code: 75 });
-  expect(ended(scene)?.hint).toContain('rabbitctl rolling-upgrade resume --accept');
-  expect(await scene.use('resume', accept)).toMatchObject({ code: 0 });
-  expect(versionsIn(scene)).toEqual(['4.3.0']);
-  expect(warnings(scene)).toEqual([expect.stringContaining('error 406'), expect.stringContaining('(0 of 1)')]);
-});
+it.each([
+  ['--accept', { timeouts: {}, overrides: [], accepts: true }],
+  ['the override', { timeouts: {}, overrides: ['refused-clients'] }],
+] as const)(
+  'a way remembers its consumers, and a refusal that %s has accepted, across its hops',
+  async (_, changed) => {
+    const scene = prepareWay(open(wayFrom('3.12.13-1')));
+    const { begin } = refusedClient(scene);
+    scene.world.consumers = [scene.world.queues[0]?.name ?? ''];
+    const start = () => {
+      begin();
+      scene.world.consumers = [];
+    };
+    expect(await scene.use('run', { meanwhile: { start } })).toMatchObject({ code: 75 });
+    expect(ended(scene)?.hint).toContain('rabbitctl rolling-upgrade resume --accept');
+    expect(await scene.use('resume', { changed })).toMatchObject({ code: 0 });
+    expect(versionsIn(scene)).toEqual(['4.3.0']);
+    expect(warnings(scene)).toEqual([expect.stringContaining('error 406'), expect.stringContaining('(0 of 1)')]);
+  },
+);
 
 it('an old refusal neither pauses nor delays a run', async () => {
   const scene = open();
