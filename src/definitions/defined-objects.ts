@@ -59,8 +59,9 @@ export class DefinedObjects {
   add(kind: ObjectKind, record: Fields): void {
     const { key, fields } = kindSpecs[kind];
     const rest: Record<string, unknown> = { ...record };
-    // The key has a default for an absent field. null records the absence.
-    for (const field of key) rest[field] = record[field] === undefined || record[field] === null ? null : undefined;
+    // The key has a default for an absent field. null records the absence, and false a null.
+    for (const field of key)
+      rest[field] = record[field] === undefined ? null : record[field] === null ? false : undefined;
     const index = this.size;
     this.#packed.set(keyOf(kind, record), this.#idOf(kind, printJson(rest)));
     if (this.size > index) this.#indexes[objectKinds.indexOf(kind)]?.push(index);
@@ -76,6 +77,7 @@ export class DefinedObjects {
     for (const field of kindSpecs[kind].key) {
       const part = parts[++position] ?? '';
       if (record[field] === null) record[field] = undefined;
+      else if (record[field] === false) record[field] = null;
       else record[field] = part.startsWith(jsonMark) ? parseJson(part.slice(1), true) : part;
     }
     return new DefinedObject(kind, record, this);
@@ -161,7 +163,7 @@ export class DefinedObjects {
 /** Has a place for each identifying field, because V8 is slow to add a property to a copy. */
 function templateOf(kind: ObjectKind, content: string): Record<string, unknown> {
   const template = parseJson(content) as Record<string, unknown>;
-  for (const field of kindSpecs[kind].key) if (template[field] !== null) template[field] = '';
+  for (const field of kindSpecs[kind].key) if (template[field] === undefined) template[field] = '';
   return template;
 }
 
@@ -178,7 +180,7 @@ function keyOf(kind: ObjectKind, record: Fields): string {
   return key;
 }
 
-function displayName(kind: ObjectKind, record: Fields): string {
+export function displayName(kind: ObjectKind, record: Fields): string {
   if (kindSpecs[kind].key.includes('name') && kind !== 'parameters') return String(record.name ?? '');
   const text = (field: string) => String(record[field] ?? '');
   if (kind === 'permissions') return text('user');

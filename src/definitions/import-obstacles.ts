@@ -1,6 +1,7 @@
 import type { Fields, ObjectKind } from '../api/definitions.js';
 import { asRecord } from '../api/shapes.js';
 import { visible } from '../format/visible.js';
+import { topicPermissionNeedsExchange } from '../versions/refusals/field-types.js';
 import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from '../versions/refusals/refusals.js';
 import type { DefinedObject, DefinedObjects } from './defined-objects.js';
 import { objectText } from './differences.js';
@@ -41,7 +42,9 @@ export function findObstacles(current: DefinedObjects, file: DefinedObjects, bro
           ? { ...record, source_type: sourceTypeOf(object, current) ?? sourceTypeOf(object, file) }
           : record;
     const refusals = findRefusals(kind, typed, broker).map(withTransformation);
-    const missing = referencesOf(object).find((reference) => !willExist(reference));
+    const needed =
+      kind === 'topic_permissions' && topicPermissionNeedsExchange(broker.version) ? exchangeOf(object) : [];
+    const missing = [...referencesOf(object), ...needed].find((reference) => !willExist(reference));
     if (missing !== undefined) {
       refusals.push({
         rule: 'reference',
@@ -111,6 +114,9 @@ export function referencesOf({ kind, vhost, record }: DefinedObject): readonly R
   }
   return references.filter(([of, { name }]) => name !== undefined && !(of === 'exchanges' && isBuiltInExchange(name)));
 }
+
+const exchangeOf = ({ vhost, record: { exchange: name } }: DefinedObject): readonly Reference[] =>
+  name === undefined || isBuiltInExchange(name) ? [] : [['exchanges', { vhost, name }]];
 
 /** Returns the present `max-queues` of each virtual host that would exceed it. */
 function exceededQueueLimits(current: DefinedObjects, file: DefinedObjects): ReadonlyMap<string | undefined, number> {

@@ -123,6 +123,11 @@ export async function fetchImportTarget(
       if (kind === 'exchanges' && !file.has(kind, identity) && !current.has(kind, identity)) vhosts.add(binding.vhost);
     }
   }
+  for (const { vhost, record } of file.ofKind('topic_permissions')) {
+    const identity = { vhost, name: record.exchange };
+    if (!isBuiltInExchange(identity.name) && !file.has('exchanges', identity) && !current.has('exchanges', identity))
+      vhosts.add(vhost);
+  }
   const columns = ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments'];
   for (const vhost of vhosts) {
     if (vhost === undefined || !current.has('vhosts', { name: vhost })) continue;

@@ -16,7 +16,11 @@ export interface VersionRange {
 }
 
 const isInteger = (value: unknown): boolean => Number.isInteger(value) || typeof value === 'bigint';
-const integer: ValueRule = { accepts: isInteger, expected: 'a whole number' };
+export const number: ValueRule = {
+  accepts: (value) => typeof value === 'number' || typeof value === 'bigint' || value instanceof Number,
+  expected: 'a number',
+};
+export const integer: ValueRule = { accepts: isInteger, expected: 'a whole number' };
 const from = (least: number, most?: number): ValueRule => ({
   accepts: (value) => isInteger(value) && Number(value) >= least && (most === undefined || Number(value) <= most),
   expected: `a whole number ${most === undefined ? `of at least ${least}` : `from ${least} to ${most}`}`,
@@ -112,6 +116,8 @@ export interface QueueArgument extends VersionRange {
   readonly value?: ValueRule;
   /** The queue types that accept the argument; all by default. */
   readonly types?: readonly string[];
+  /** The first version in which the other types refuse it, if that is later than `since`. */
+  readonly typesSince?: string;
 }
 
 export const queueArguments = table<QueueArgument>({
@@ -120,6 +126,9 @@ export const queueArguments = table<QueueArgument>({
   'x-dead-letter-strategy': { value: strategy, types: quorum, since: '3.10.0' },
   'x-consumer-disconnected-timeout': { types: quorum, since: '4.3.0' },
   'x-consumer-timeout': { value: from(0), types: quorum, since: '4.3.2' },
+  'x-delayed-retry-max': { types: quorum, since: '4.3.0' },
+  'x-delayed-retry-min': { types: quorum, since: '4.3.0' },
+  'x-delayed-retry-type': { types: quorum, since: '4.3.0' },
   'x-delivery-limit': { types: quorum },
   'x-expires': { value: from(1), types: notStream },
   'x-initial-cluster-size': { value: from(1), types: stream, since: '3.9.0' },
@@ -137,35 +146,6 @@ export const queueArguments = table<QueueArgument>({
   'x-queue-version': { value: oneOf(1, 2), types: classic, since: '3.10.0' },
   'x-quorum-initial-group-size': { value: from(0), types: quorum },
   'x-single-active-consumer': { types: notStream },
+  'x-stream-filter-size-bytes': { value: from(0), types: stream, since: '3.13.0', typesSince: '4.3.1' },
   'x-stream-max-segment-size-bytes': { value: from(0), types: stream, since: '3.9.0' },
-});
-
-export interface RequiredField {
-  readonly value?: ValueRule;
-  /** The first version that has a default for the field. */
-  readonly optionalSince?: string;
-}
-
-const texts = (...names: readonly string[]) => Object.fromEntries(names.map((name) => [name, { value: text }]));
-
-/** The fields without which an import fails, by kind of object. */
-export const requiredFields = table<Readonly<Record<string, RequiredField>>>({
-  users: texts('name'),
-  vhosts: texts('name'),
-  permissions: texts('vhost', 'user', 'configure', 'write', 'read'),
-  topic_permissions: texts('vhost', 'user', 'write', 'read'),
-  parameters: texts('vhost', 'component'),
-  policies: texts('vhost', 'name'),
-  exchanges: { ...texts('vhost', 'name', 'type'), durable: { value: boolean, optionalSince: '4.2.2' } },
-  queues: {
-    ...texts('vhost', 'name'),
-    durable: { value: boolean, optionalSince: '3.11.0' },
-    auto_delete: { value: boolean, optionalSince: '3.11.0' },
-    arguments: { optionalSince: '3.8.10' },
-  },
-  bindings: {
-    ...texts('vhost', 'source', 'destination'),
-    destination_type: { value: oneOf('queue', 'exchange') },
-    arguments: { optionalSince: '3.8.10' },
-  },
 });

@@ -3,7 +3,7 @@
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { hasFeature, isInRange } from '../capabilities.js';
-import { boolean, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.js';
+import { boolean, number, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.js';
 import { type Broker, type Problems, unlessExtended, wrongValue } from './refusal-checks.js';
 
 /** Checks the value of a shovel, an upstream or a set of upstreams. */
@@ -66,10 +66,6 @@ const all = (names: string, rule?: ValueRule, range: VersionRange = {}): Keys =>
   Object.fromEntries(names.split(' ').map((name) => [name, { rule, ...range }]));
 const required = (rule: ValueRule): Key => ({ rule, isRequired: true });
 
-const number: ValueRule = {
-  accepts: (value) => typeof value === 'number' || typeof value === 'bigint' || value instanceof Number,
-  expected: 'a number',
-};
 const uriPattern = /^amqps?:\/\/([^/?]*@)?(\[[^\]]*\]|[^:/?@]*)(:\d*)?(\/[^/?]*)?(\?.*)?$/i;
 const uris: ValueRule = {
   accepts: (value) => [value].flat().every((uri) => typeof uri === 'string' && uriPattern.test(uri)),

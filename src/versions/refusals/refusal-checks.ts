@@ -2,7 +2,7 @@
 import type { Fields } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { hasFeature, isInRange } from '../capabilities.js';
-import { nearestPolicyKey, policyKeys, queueArguments, requiredFields, type ValueRule } from './accepted-keys.js';
+import { nearestPolicyKey, number, policyKeys, queueArguments, type ValueRule } from './accepted-keys.js';
 
 /** The broker that gets the definitions. Only the version is required; other facts make the answer more exact. */
 export interface Broker {
@@ -19,15 +19,6 @@ export type Problems = readonly (false | string | { readonly uncertain: string }
 
 export const wrongValue = (key: string, value: unknown, rule: ValueRule | undefined): string | false =>
   rule !== undefined && !rule.accepts(value) && `${key} must be ${rule.expected}`;
-
-/** Finds required fields that are missing or have the wrong type. */
-export function checkFields(object: Fields, { version }: Broker, kind: string): Problems {
-  return Object.entries(requiredFields.get(kind) ?? {}).map(([field, { value, optionalSince }]) => {
-    if (object[field] !== undefined) return wrongValue(field, object[field], value);
-    const isOptional = optionalSince !== undefined && isInRange(version, { since: optionalSince });
-    return !isOptional && `the field ${field} is missing`;
-  });
-}
 
 /** Checks the tags and the password fields. The old field `administrator` can replace the tags. */
 export function checkUser({ tags, administrator, password, password_hash: hash }: Fields): Problems {
@@ -46,10 +37,12 @@ export function checkPolicy(policy: Fields, { version }: Broker, kind: string): 
   const entries = Object.entries(asRecord(definition));
   return [
     typeof pattern !== 'string' && 'pattern must be a string',
-    typeof priority === 'string' && 'priority must be a number',
-    !targets.includes(String(target)) && `apply-to must be one of ${targets.join(', ')}`,
+    wrongValue('priority', priority, number),
+    !targets.includes(target as string) && `apply-to must be one of ${targets.join(', ')}`,
     // The node tool exports the definition of an operator policy as a list of pairs in some versions.
-    entries.length === 0 && !(kind !== 'policies' && Array.isArray(definition)) && 'the definition has no keys',
+    entries.length === 0 &&
+      !(kind !== 'policies' && Array.isArray(definition) && definition.length > 0) &&
+      'the definition has no keys',
     ...entries.map(([key, value]) => wrongValue(key, value, policyKeys.get(key)?.value)),
   ];
 }
@@ -136,10 +129,12 @@ export function checkQueueType(object: Fields, broker: Broker, kind: string): Pr
   const { version } = broker;
   const type = kind === 'queues' ? argumentOf(object, 'x-queue-type') : asRecord(object.metadata).default_queue_type;
   if (type === 'stream') return [!hasFeature(version, 'streams') && 'streams need RabbitMQ 3.9.0 or later'];
-  if (type === undefined || type === null || queueTypes.includes(String(type))) return [];
+  if (type === undefined || queueTypes.includes(type as string)) return [];
+  if (type === null && (kind === 'queues' || isInRange(version, { since: ['4.1.8', '4.2.8'] }))) return [];
+  if (typeof type !== 'string') return ['the queue type must be a string'];
   const isReadBack = kind === 'vhosts' || hasFeature(version, 'import_reads_exported_types');
-  if (isReadBack && /^(undefined$|rabbit_)/.test(String(type))) return [];
-  return [unlessExtended(broker, `${String(type)} is not a known queue type`)];
+  if (isReadBack && /^(undefined$|rabbit_)/.test(type)) return [];
+  return [unlessExtended(broker, `${type} is not a known queue type`)];
 }
 
 /** Before 3.10, only quorum queues refuse arguments. */
@@ -156,7 +151,9 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
     const known = queueArguments.get(key);
     if (known === undefined || !isInRange(version, { since: known.since ?? '0.0.0' })) return false;
     const isForeign = hasFeature(version, 'arguments_by_queue_type')
-      ? queueTypes.includes(type) && known.types?.includes(type) === false
+      ? queueTypes.includes(type) &&
+        known.types?.includes(type) === false &&
+        isInRange(version, { since: known.typesSince ?? '0.0.0' })
       : type === 'quorum' && oldQuorumLacks(version).includes(key);
     const isTooEarly =
       key === 'x-queue-leader-locator' &&
@@ -165,6 +162,8 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
     if (isForeign || isTooEarly) return `a ${type} queue does not accept ${key}`;
     if (key === 'x-dead-letter-routing-key' && argumentOf(queue, 'x-dead-letter-exchange') === undefined)
       return `${key} needs x-dead-letter-exchange`;
+    if (key === 'x-stream-filter-size-bytes' && type === 'stream')
+      return wrongValue(key, value, policyKeys.get('stream-filter-size-bytes')?.value);
     return isInRange(version, known) && wrongValue(key, value, known.value);
   });
 }

@@ -6,7 +6,8 @@ import { asRecord } from '../../api/shapes.js';
 import { commandToType, migrationAdvice } from '../../text/advice.js';
 import { remembered } from '../../text/remembered.js';
 import { features, hasFeature, isInRange } from '../capabilities.js';
-import type { VersionRange } from './accepted-keys.js';
+import { oneOf, type VersionRange } from './accepted-keys.js';
+import { checkFields, checkParameter, checkUserLimits, isTopicBinding } from './field-types.js';
 import { checkLink } from './link-refusals.js';
 import * as checks from './refusal-checks.js';
 
@@ -98,9 +99,10 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     ],
     remedy: 'Rename or remove it.',
   },
-  fields: { kinds: objectKinds, find: checks.checkFields },
+  fields: { kinds: objectKinds, find: checkFields },
   patterns: { kinds: [...policies, 'permissions', 'topic_permissions'], find: checks.checkPatterns },
   user: { kinds: ['users'], find: checks.checkUser },
+  'user-limits': { kinds: ['users'], since: '3.10.0', find: checkUserLimits },
   'tag-list': {
     kinds: ['users'],
     until: '3.9.0',
@@ -116,6 +118,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   policy: { kinds: policies, find: checks.checkPolicy },
   'policy-keys': { kinds: policies, find: checks.checkPolicyKeys, remedy: 'Correct or remove the key.' },
   plugins: { kinds: ['policies', 'parameters'], find: checks.checkPlugins, remedy: 'Enable the plugin on every node.' },
+  'parameter-values': { kinds: ['parameters'], find: checkParameter },
   'link-values': { kinds: ['parameters'], find: checkLink },
   'mirroring-values': { kinds: policies, ...features.mirrored_queues, find: checks.checkMirroring },
   mirroring: {
@@ -211,12 +214,22 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     find: ({ source }) => [source === '' && { uncertain: 'the default exchange does not use bindings' }],
     remedy: 'Remove the binding.',
   },
+  'header-match': {
+    kinds: ['bindings'],
+    find: (binding, { version }) => {
+      const match = checks.argumentOf(binding, 'x-match');
+      const isHeaders = binding.source_type === 'headers' || /^amq\.(headers|match)$/.test(String(binding.source));
+      if (!isHeaders || match === undefined) return [];
+      const newer = isInRange(version, { since: '3.10.0' }) ? ['all-with-x', 'any-with-x'] : [];
+      return [checks.wrongValue('x-match', match, oneOf('all', 'any', ...newer))];
+    },
+  },
   'topic-wildcards': {
     kinds: ['bindings'],
     since: '4.3.5',
-    find: ({ source, source_type: type, routing_key: key }) => [
-      (type === 'topic' || source === 'amq.topic') &&
-        String(key)
+    find: (binding) => [
+      isTopicBinding(binding) &&
+        String(binding.routing_key)
           .split('.')
           .filter((word) => word === '#').length > 2 &&
         'a topic binding may have at most two # wildcards',
