@@ -3,6 +3,7 @@ import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { confirmPolicyWrite } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperatorPolicy> {
@@ -24,6 +25,11 @@ export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperato
   async run(): Promise<Result> {
     if (this.flags['dry-run'])
       return (await import('../definitions/single-policy.js')).previewPolicy(this.context, 'operator-policies');
+    await confirmPolicyWrite(this.context, {
+      kind: 'operator-policies',
+      vhost: this.flags.vhost,
+      name: this.args.name,
+    });
     await mapNotFound(
       deletePolicy(this.cluster.api, this.flags.vhost, this.args.name, 'operator-policies'),
       noSuchParameter,

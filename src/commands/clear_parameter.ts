@@ -3,6 +3,7 @@ import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
+import { confirmParameterWrite } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
@@ -26,6 +27,7 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   async run(): Promise<Result> {
     const { component_name: component, name } = this.args;
     const { vhost } = this.flags;
+    await confirmParameterWrite(this.context, { component, vhost, name });
     await mapNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
     return nothing;
   }

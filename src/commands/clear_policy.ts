@@ -3,7 +3,7 @@ import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { policyWarnings } from '../cli/support/policy-writes.js';
+import { confirmPolicyWrite, policyWarnings } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearPolicy extends BaseCommand<typeof ClearPolicy> {
@@ -25,6 +25,7 @@ export default class ClearPolicy extends BaseCommand<typeof ClearPolicy> {
   async run(): Promise<Result> {
     const { context, cluster, flags, args } = this;
     if (flags['dry-run']) return (await import('../definitions/single-policy.js')).previewPolicy(context, 'policies');
+    await confirmPolicyWrite(context, { kind: 'policies', vhost: flags.vhost, name: args.name });
     const warnings = await policyWarnings(context);
     await mapNotFound(deletePolicy(cluster.api, flags.vhost, args.name), noSuchParameter);
     for (const line of warnings) context.note(line);

@@ -25,6 +25,7 @@ import {
   loadDefinitions,
   type ReadDefinitionsOptions,
   requireDefinitions,
+  unknownNameWarnings,
 } from '../definitions/read-definitions.js';
 import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -127,8 +128,8 @@ function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Result {
 }
 
 async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
-  const { args, flags, cluster, signal } = input;
-  const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal };
+  const { args, flags, cluster, signal, note } = input;
+  const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal, note };
   const readOptions = { without: runParameters, signal };
   const [first, second] = await Promise.all([
     loadDiffSource(args.first, clusters, readOptions),
@@ -170,6 +171,7 @@ interface DiffClusters {
     readonly node: string | undefined;
   }) => Promise<Cluster>;
   readonly signal: AbortSignal;
+  note(line: string): void;
 }
 
 /**
@@ -189,8 +191,11 @@ async function loadDiffSource(
       content: 'cluster',
       objects: await fetchDefinitions(own.api, own.name, { signal }, options),
     };
-  if (isFile(source))
-    return { ...requireDefinitions(await loadDefinitions(await openFile(source), options)), name: source };
+  if (isFile(source)) {
+    const file = await loadDefinitions(await openFile(source), options);
+    for (const line of unknownNameWarnings(file)) clusters.note(line);
+    return { ...requireDefinitions(file), name: source };
+  }
   const cluster = await clusters.other(
     source.includes('@') ? { cluster: undefined, node: source } : { cluster: source, node: undefined },
   );

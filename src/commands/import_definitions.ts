@@ -3,18 +3,22 @@ import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
+import { confirmPolicyWrites } from '../cli/support/policy-writes.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
 import { JsonSyntaxError } from '../definitions/json-scanner.js';
 import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.js';
+import { policyWritesOf } from '../definitions/policy-losses.js';
 import {
   type DefinitionsFile,
   describeOtherContent,
   loadDefinitions,
   requireDefinitions,
+  unknownNameWarnings,
 } from '../definitions/read-definitions.js';
 import { describeCopiedLinks, describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.js';
 import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
+import { counted } from '../format/prose.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { withQuorumQueueHint } from '../queues/mirroring.js';
@@ -78,12 +82,15 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const file = isStdin(args.file) ? undefined : args.file;
     const { source, parsed } = await this.open(file);
     const placed = this.place(parsed);
+    const pruning = flags['prune-bindings'] ? await import('../definitions/stale-bindings.js') : undefined;
+    if (!(parsed instanceof JsonSyntaxError)) pruning?.requireReadableBindings(parsed);
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
     const { api } = cluster;
     if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
-    const pruning = flags['prune-bindings'] ? await import('../definitions/stale-bindings.js') : undefined;
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
+    if (placed !== undefined)
+      await confirmPolicyWrites(this.context, policyWritesOf(placed), 'Import the file anyway?');
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.js');
@@ -116,6 +123,8 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (pruning && objects)
       return (await import('../cli/support/prune-bindings.js')).pruneBindings(this.context, api, objects);
     if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
+    if (flags.verify && objects)
+      return value(`Imported the definitions, and verified ${counted(objects.size, 'object')}.`);
     const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(outputFormat === 'erlang' ? `${line}\n` : line);
   }
@@ -160,6 +169,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       warnOfIgnoredVhost();
       return undefined;
     }
+    for (const line of unknownNameWarnings(parsed)) note(line);
     if (!isPlain) requireDefinitions(parsed);
     else if (parsed.content === 'other') note(`Warning: ${describeOtherContent(parsed)}`);
     if (flags['dry-run'] && parsed.malformedList !== undefined) {

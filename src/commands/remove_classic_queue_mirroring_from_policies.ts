@@ -2,7 +2,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import { listMirroringPolicies, stopMirroring } from '../queues/mirroring.js';
+import { listMirroringPolicies, stopMirroring, withoutMirroring } from '../queues/mirroring.js';
 import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
@@ -37,9 +37,21 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
 
   async #confirmNewLimits(version: string): Promise<void> {
     const { findMirroringPolicies, gainWarnings } = await import('../definitions/mirroring-policies.js');
-    const warnings = gainWarnings(await findMirroringPolicies(this.cluster.api, version));
+    const { judgePolicyWrites, lossLines } = await import('../definitions/policy-losses.js');
+    const { api } = this.cluster;
+    const found = await findMirroringPolicies(api, version);
+    const writes = found.map(({ kind, vhost, policy }) => ({
+      kind,
+      vhost,
+      name: policy.name,
+      policy: withoutMirroring(policy),
+    }));
+    // A policy without other keys is deleted, and a lower one can take its place.
+    const { losses } = await judgePolicyWrites(api, writes, version);
+    const gains = gainWarnings(found);
+    const warnings = [...gains, ...(losses.length === 0 ? [] : [lossLines('this change', losses, 20).join('\n')])];
     if (warnings.length === 0) return;
-    if (this.context.hidesNotes && !this.context.flags.yes)
+    if (gains.length > 0 && this.context.hidesNotes && !this.context.flags.yes)
       throw new UsageError('removing the keys can delete messages, so no policy was changed', {
         hint: [...warnings, 'Add --yes to remove them anyway.'].join('\n'),
       });

@@ -2,7 +2,7 @@ import { parsePolicy, putPolicy } from '../api/policies.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
-import { explainRefusedPolicy } from '../cli/support/policy-writes.js';
+import { confirmPolicyWrite, explainRefusedPolicy } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPolicy> {
@@ -29,6 +29,7 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
       const { dryRunPolicy } = await import('../definitions/dry-run.js');
       return dryRunPolicy(this.context, 'operator_policies', policy);
     }
+    await confirmPolicyWrite(this.context, { kind: 'operator-policies', vhost: flags.vhost, name: args.name, policy });
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');
     await put.catch(explainRefusedPolicy(flags.vhost, version));
     return nothing;

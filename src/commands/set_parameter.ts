@@ -5,6 +5,7 @@ import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { hasPassword, hideInToolOutput, parseParameterValue, withoutPasswords } from '../cli/support/links.js';
+import { confirmParameterWrite } from '../cli/support/policy-writes.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { toolNotice } from '../cluster/tool-notice.js';
 import { DataError } from '../errors.js';
@@ -40,6 +41,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const { component_name: component, name, value: typed } = this.args;
     const given = typed.text === '-' ? jsonText(await readText(stdin(), { name: 'stdin' }), 'stdin') : typed;
     const parameter = { component, vhost: flags.vhost, name, value: parseParameterValue(given) };
+    await confirmParameterWrite(this.context, parameter);
     try {
       const put = withoutPasswords(given.text, putParameter(cluster.api, parameter));
       await withRefusalExitCode(mapNotFound(fallBackIfForbidden(cluster.api, put), noSuchVhost(flags.vhost)));

@@ -2,7 +2,7 @@ import { parsePolicy, putPolicy } from '../api/policies.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
-import { explainRefusedPolicy, policyWarnings } from '../cli/support/policy-writes.js';
+import { confirmPolicyWrite, explainRefusedPolicy, policyWarnings } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
@@ -27,6 +27,7 @@ export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
       const { dryRunPolicy } = await import('../definitions/dry-run.js');
       return dryRunPolicy(this.context, 'policies', policy);
     }
+    await confirmPolicyWrite(this.context, { kind: 'policies', vhost: flags.vhost, name: args.name, policy });
     const warnings = await policyWarnings(this.context, policy);
     await putPolicy(cluster.api, flags.vhost, args.name, policy).catch(explainRefusedPolicy(flags.vhost, version));
     for (const line of warnings) this.context.note(line);

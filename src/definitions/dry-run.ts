@@ -7,11 +7,13 @@ import { DataError } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
 import { nothing, type Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { andMore } from '../text/first-few.js';
 import { findRefusals } from '../versions/refusals/refusals.js';
 import { differenceJson, fieldsText, objectText, removalJson } from './differences.js';
 import { findObstacles, type Obstacle, type Obstacles, obstacleText, refusalsText } from './import-obstacles.js';
 import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from './import-preview.js';
 import { jsonPieces, LazyList, writePieces } from './lazy-list.js';
+import { isOwnObject } from './own-objects.js';
 import { missingTargetVhost, type PlacedDefinitions } from './placement.js';
 import { type PolicyContext, previewPolicy } from './single-policy.js';
 import type { StaleBindings } from './stale-bindings.js';
@@ -41,7 +43,11 @@ export async function dryRunImport(
   if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
   const obstacles = findObstacles(current, objects, broker);
   const preview = previewImport(current, objects, obstacles.excludes);
-  const report = { ...preview, ...obstacles, stale, left: Math.max(0, preview.left - (stale?.removable.length ?? 0)) };
+  const pruned = new Set(stale?.removable.map(objectText));
+  const stays = preview.stays.filter(
+    (object) => !isOwnObject(object.kind, object.record) && !(pruned.size > 0 && pruned.has(objectText(object))),
+  );
+  const report = { ...preview, ...obstacles, stale, stays, left: stays.length };
   const fails =
     report.refused.length + (stale?.spared.length ?? 0) > 0 ||
     (verify && report.kept.length + report.skipped.length > 0);
@@ -67,7 +73,7 @@ export async function dryRunImport(
 
 /** Yields one line per object, then the totals. The obstacles come last, where the reader sees them. */
 export function* dryRunLines(report: Report): Generator<string, void> {
-  const { added, changed, kept, same, left, refused, skipped, uncertain, stale } = report;
+  const { added, changed, kept, same, left, stays, refused, skipped, uncertain, stale } = report;
   const line = (text: string) => `${visible(text)}\n`;
   for (const object of added) yield line(`+ ${objectText(object)}`);
   for (const { object, fields } of changed) yield line(`~ ${objectText(object)}: ${fieldsText(fields)}`);
@@ -87,6 +93,10 @@ export function* dryRunLines(report: Report): Generator<string, void> {
     ...(refused.length > 0 ? [`${refused.length} would be refused`] : []),
   ];
   yield `${totals.join('; ')}. ${left} found only in the cluster would be kept.\n`;
+  if (left > 0) {
+    const more = andMore(left - 5, ' ', ' (diff-definitions lists them)').join('');
+    yield line(`Only in the cluster: ${stays.first(5).map(objectText).join(', ')}${more}.`);
+  }
   if (refused.length > 0) yield 'The import would fail at the first refused object and keep the objects before it.\n';
 }
 

@@ -1,12 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { ObjectKind } from '../api/definitions.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import type { Policy, PolicyKind } from '../api/policies.js';
+import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
-import { expectList } from '../api/shapes.js';
+import { asRecord, expectList } from '../api/shapes.js';
+import { listVhosts } from '../api/vhosts.js';
 import { mapSideBySide } from '../async/side-by-side.js';
 import { asUnknown, NotFound } from '../errors.js';
 import { counted } from '../format/prose.js';
-import { duration } from '../format/time-text.js';
+import { visible } from '../format/visible.js';
 import { patternMatches } from '../queues/policies.js';
 import { typeOfQueue } from '../queues/quorum/convert.js';
 import {
@@ -17,10 +19,11 @@ import {
   withDefaults,
 } from '../queues/quorum/policies.js';
 import { mergeDefinitions, type Settings } from '../queues/quorum/settings.js';
-import { readVhostPolicies } from '../queues/rules/policy.js';
-import { lengthLimitsOf } from '../queues/rules/room.js';
-import { isServing } from '../queues/shards.js';
+import { readVhostPolicies, type VhostPolicies } from '../queues/rules/policy.js';
 import { andMore } from '../text/first-few.js';
+import type { DefinedObjects } from './defined-objects.js';
+import { isOperatorPolicy, operatorPolicyOf } from './document.js';
+import { type Hit, limitKeys, limitsOf, lossAt, none, tightestOf } from './queue-limits.js';
 
 /** A policy that is about to be set, or without `policy`, cleared. */
 export interface PolicyWrite {
@@ -50,7 +53,7 @@ export interface Loss {
 }
 
 /**
- * Says what writing these policies would do to the queues that exist, or to those that `concerns` selects. Every writer
+ * Says what writing these policies in this order would do to the queues that exist, or to those that `concerns` selects. Every writer
  * of policies asks this first. Where the broker's choice of a policy is open, the worst counts. Writes that change
  * nothing, and virtual hosts that do not exist, are skipped. Throws API errors.
  */
@@ -60,46 +63,91 @@ export async function judgePolicyWrites(
   version: string,
   concerns: (queue: { readonly vhost: string; readonly name: string }) => boolean = () => true,
 ): Promise<PolicyJudgement> {
-  const byVhost = new Map<string, PolicyWrite[]>();
-  for (const write of writes)
-    if (byVhost.get(write.vhost)?.push(write) === undefined) byVhost.set(write.vhost, [write]);
-  const judged = await mapSideBySide([...byVhost], ([vhost, own]) =>
-    judgeVhost(api, vhost, own, version, (name) => concerns({ vhost, name })).catch((error: unknown) => {
-      if (error instanceof NotFound) return { changed: [], losses: [] };
+  const byVhost = groupByVhost(writes);
+  const read = byVhost.size > 10 ? await readAllPolicies(api) : (vhost: string) => readVhostPolicies(api, vhost);
+  const judged = await mapSideBySide([...byVhost], async ([vhost, own]) => {
+    try {
+      const stored = await read(vhost);
+      return stored ? await judgeVhost(api, vhost, stored, own, version, concerns) : harmless;
+    } catch (error) {
+      if (error instanceof NotFound) return harmless;
       throw error;
-    }),
-  );
+    }
+  });
   return { changed: judged.flatMap(({ changed }) => changed), losses: judged.flatMap(({ losses }) => losses) };
+}
+
+const harmless: PolicyJudgement = { changed: [], losses: [] };
+
+/** Returns the policies that an import sets, in its order. Omits those that the server cannot read. */
+export function policyWritesOf({ objects }: { readonly objects: DefinedObjects }): readonly PolicyWrite[] {
+  const records = (kind: ObjectKind) => [...objects.ofKind(kind)].map(({ record }) => record);
+  const writes = (kind: PolicyKind, policies: readonly Policy[]) =>
+    policies.flatMap(({ vhost, name, ...policy }) =>
+      typeof vhost === 'string' && typeof name === 'string' && typeof policy.pattern === 'string'
+        ? { kind, vhost, name, policy: { ...policy, definition: asRecord(policy.definition) } }
+        : [],
+    );
+  return [
+    ...writes('policies', records('policies')),
+    ...writes('operator-policies', records('parameters').filter(isOperatorPolicy).map(operatorPolicyOf)),
+  ];
+}
+
+function groupByVhost<Item extends Policy>(items: readonly Item[]): ReadonlyMap<string, readonly Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const { vhost = '' } = item;
+    if (groups.get(vhost)?.push(item) === undefined) groups.set(vhost, [item]);
+  }
+  return groups;
+}
+
+/** Three requests instead of two for each virtual host. The reader returns undefined for one that does not exist. */
+async function readAllPolicies(api: ManagementApi) {
+  const [vhosts, own, operator] = await Promise.all([
+    listVhosts(api, ['name']),
+    listPolicies(api).then(groupByVhost),
+    listPolicies(api, undefined, 'operator-policies').then(groupByVhost),
+  ]);
+  const names = new Set(vhosts.map(({ name }) => name));
+  return (vhost: string) =>
+    names.has(vhost) ? { policies: own.get(vhost) ?? [], operatorPolicies: operator.get(vhost) ?? [] } : undefined;
 }
 
 async function judgeVhost(
   api: ManagementApi,
   vhost: string,
+  stored: VhostPolicies,
   writes: readonly PolicyWrite[],
   version: string,
-  concerns: (queue: string) => boolean,
+  concerns: (queue: { readonly vhost: string; readonly name: string }) => boolean,
 ): Promise<PolicyJudgement> {
-  const stored = await readVhostPolicies(api, vhost);
-  const own = rewrite(stored.policies, writes, 'policies');
-  const operator = rewrite(stored.operatorPolicies, writes, 'operator-policies');
-  if (own.touched.length + operator.touched.length === 0) return { changed: [], losses: [] };
+  const own = lifetimesOf(stored.policies, writes, 'policies');
+  const operator = lifetimesOf(stored.operatorPolicies, writes, 'operator-policies');
+  if ([...own.values(), ...operator.values()].every(({ from, until }) => from === 0 && until === none)) return harmless;
   const queues = await listQueues(api, vhost, ['type', 'arguments', 'policy']);
   const outcomes = queues.flatMap((queue) => {
     const { name = '' } = queue;
-    if (!concerns(name)) return [];
+    if (!concerns({ vhost, name })) return [];
     const user = { name, type: typeOfQueue(queue) };
     const ofPolicy = choices(own, { ...user, reported: queue.policy }, version);
     const ofOperator = choices(operator, { ...user, reported: queue.operator_policy }, version);
     const before = mergeDefinitions(ofPolicy.before, ofOperator.before);
-    const after = ofPolicy.after.flatMap((one) => ofOperator.after.map((other) => mergeDefinitions(one, other)));
+    const [after, meanwhile] = [
+      merged(ofPolicy.after, ofOperator.after),
+      merged(ofPolicy.meanwhile, ofOperator.meanwhile),
+    ];
+    if (meanwhile.every((one) => isDeepStrictEqual(one, before))) return [];
     const keys = [...new Set([before, ...after].flatMap((one) => Object.keys(one)))].filter((key) =>
       after.some((one) => !isDeepStrictEqual(one[key], before[key])),
     );
-    if (keys.length === 0) return [];
-    const old = limitsOf(queue, before, version);
-    const limits = tightestOf(after.map((one) => limitsOf(queue, one, version)));
+    const tightest = (all: readonly Settings[]) => tightestOf(all.map((one) => limitsOf(queue, one, version)));
+    const [old, last, passing] = [tightest([before]), tightest(after), tightest(meanwhile)];
+    // A length limit acts at once, even if the next write lifts it.
+    const limits = { ...last, 'max-length': passing['max-length'], 'max-length-bytes': passing['max-length-bytes'] };
     const tighter = limitKeys.filter((key) => limits[key] < old[key]);
-    return { ...user, keys, limits, tighter, losesRoute: old.deadLetters && !limits.deadLetters };
+    return { ...user, keys, limits, last, tighter, losesRoute: old.deadLetters && !last.deadLetters };
   });
   const tightened = new Set(outcomes.flatMap(({ tighter }) => tighter));
   const totals = { columns: 'name,state,messages_ready', disable_stats: true, enable_queue_totals: true };
@@ -109,10 +157,12 @@ async function judgeVhost(
       ? listInTime(api, vhost, { columns: 'name,messages_ready,message_bytes_ready' })
       : undefined,
   ]);
-  const losses = outcomes.flatMap(({ name, type, limits, tighter, losesRoute }) => {
-    const hits = tighter.flatMap(
-      (key) => lossAt(key, limits, { ...counts?.get(name), type }, samples?.get(name)) ?? [],
-    );
+  const losses = outcomes.flatMap(({ name, type, limits, last, tighter, losesRoute }) => {
+    const hits = tighter.flatMap((key) => {
+      const hit = lossAt(key, limits, { ...counts?.get(name), type }, samples?.get(name));
+      const when = limits[key] < last[key] ? ', before a later policy raises that limit again' : '';
+      return hit ? { ...hit, text: hit.text + when } : [];
+    });
     const all = losesRoute ? [...hits, lostRoute] : hits;
     if (all.length === 0) return [];
     const isKnown = all.every(({ messages }) => messages !== undefined);
@@ -124,59 +174,73 @@ async function judgeVhost(
       isByLimit: hits.length > 0,
     };
   });
-  return { changed: outcomes.map(({ name, keys }) => ({ vhost, queue: name, keys })), losses };
+  const changed = outcomes.flatMap(({ name, keys }) => (keys.length === 0 ? [] : { vhost, queue: name, keys }));
+  return { changed, losses };
 }
-
-type Hit = Pick<Loss, 'text' | 'messages'>;
 
 const lostRoute: Hit = {
   text: 'it would lose its dead letter exchange, so messages that expire or are rejected would be deleted',
   messages: 0,
 };
 
-/** The policies of one kind before and after the writes. `touched` has those that are only in one of the two. */
-function rewrite(stored: readonly Policy[], writes: readonly PolicyWrite[], kind: PolicyKind) {
-  const before = stored.map(withDefaults);
-  const byName = new Map(before.map((policy) => [policy.name, policy]));
-  for (const { name, policy } of writes.filter((write) => write.kind === kind)) {
-    const next = policy && withDefaults({ ...policy, name });
-    if (next === undefined) byName.delete(name);
-    else if (!isDeepStrictEqual(next, byName.get(name))) byName.set(name, next);
+/** Each policy of one kind, with the numbers of the writes that begin and end it. A stored policy begins at 0. */
+type Lifetimes = ReadonlyMap<FullPolicy, { readonly from: number; until: number }>;
+
+function lifetimesOf(stored: readonly Policy[], writes: readonly PolicyWrite[], kind: PolicyKind): Lifetimes {
+  const lifetimes = new Map(stored.map((policy) => [withDefaults(policy), { from: 0, until: none }]));
+  const byName = new Map<string, FullPolicy | undefined>([...lifetimes.keys()].map((policy) => [policy.name, policy]));
+  for (const [index, { name, policy }] of writes.filter((write) => write.kind === kind).entries()) {
+    const [old, next] = [byName.get(name), policy && withDefaults({ ...policy, name })];
+    if (isDeepStrictEqual(old, next)) continue;
+    const lifetime = old && lifetimes.get(old);
+    if (lifetime) lifetime.until = index + 1;
+    if (next) lifetimes.set(next, { from: index + 1, until: none });
+    byName.set(name, next);
   }
-  const after = [...byName.values()];
-  const touched = [...before, ...after].filter((policy) => !before.includes(policy) || !after.includes(policy));
-  return { before, after, touched };
+  return lifetimes;
 }
 
-/** The keys that a queue has from one kind of policy, and all that it may have afterwards. */
-function choices({ before, after, touched }: ReturnType<typeof rewrite>, queue: PolicyUser, version: string) {
-  const present = currentPolicy(before, queue, version).policy;
+/** The keys that a queue has from one kind of policy, and all that it may have after each write and in the end. */
+function choices(lifetimes: Lifetimes, queue: PolicyUser, version: string) {
+  const candidates = candidatesFor([...lifetimes.keys()], queue, version);
+  const spans = candidates.map((policy) => ({ policy, from: 0, until: none, ...lifetimes.get(policy) }));
+  const at = (time: number) =>
+    spans.filter(({ from, until }) => from <= time && time < until).map(({ policy }) => policy);
+  const present = currentPolicy(at(0), queue, version).policy;
+  // The broker's report proves a match that only the broker can evaluate.
+  const proven = present?.name === queue.reported ? present?.pattern : undefined;
   const possible = (policies: readonly FullPolicy[]) => {
-    const candidates = candidatesFor(policies, queue, version);
-    const sure = candidates.find(({ pattern }) => patternMatches(pattern, queue.name));
-    return sure ? candidates.filter(({ priority }) => priority >= sure.priority) : [...candidates, undefined];
+    const sure = policies.find(({ pattern }) => pattern === proven || patternMatches(pattern, queue.name));
+    return sure ? policies.filter(({ priority }) => priority >= sure.priority) : [...policies, undefined];
   };
-  const winners = possible(after);
-  const isTouched = [...possible(before), ...winners].some((policy) => policy && touched.includes(policy));
-  return { before: present?.definition, after: (isTouched ? winners : [present]).map((policy) => policy?.definition) };
+  const first = possible(at(0));
+  const keysAt = (time: number) => {
+    const winners = possible(at(time));
+    const isSame = winners.length === first.length && winners.every((policy) => first.includes(policy));
+    return (isSame ? [present] : winners).map((policy) => policy?.definition);
+  };
+  const times = new Set(spans.flatMap(({ from, until }) => [from, until]).filter((time) => time > 0 && time < none));
+  const after = keysAt(Math.max(0, ...times));
+  return { before: present?.definition, after, meanwhile: [...new Set([...after, ...[...times].flatMap(keysAt)])] };
 }
 
-const tightestOf = (all: readonly Limits[]) =>
-  ({
-    ...Object.fromEntries(limitKeys.map((key) => [key, Math.min(...all.map((one) => one[key]))])),
-    deadLetters: all.every(({ deadLetters }) => deadLetters),
-  }) as Limits;
+const merged = (policies: readonly (Settings | undefined)[], operator: typeof policies): readonly Settings[] =>
+  policies.flatMap((one) => operator.map((other) => mergeDefinitions(one, other)));
 
 /** The lines of a warning, with the largest losses first. */
-export function describeLosses(losses: readonly Loss[], shown: number): readonly string[] {
+export const describeLosses = (losses: readonly Loss[], shown: number): readonly string[] =>
+  lossLines('Warning: this change', losses, shown, ' (--dry-run lists all)');
+
+/** `cause` begins the first line, and `hint` says where to see the queues that are not shown. */
+export function lossLines(cause: string, losses: readonly Loss[], shown: number, hint = ''): readonly string[] {
   const total = losses.reduce((sum, { messages = 0 }) => sum + messages, 0);
   const isKnown = losses.every(({ messages }) => messages !== undefined);
   const amount = total === 0 ? 'messages' : `${counted(total, 'message')}${isKnown ? '' : ' or more'}`;
   const sorted = losses.toSorted((one, other) => (other.messages ?? 1) - (one.messages ?? 1));
   return [
-    `Warning: this change can remove ${amount} from ${counted(losses.length, 'queue')}:`,
-    ...sorted.slice(0, shown).map(({ text }) => `  ${text}`),
-    ...andMore(losses.length - shown, '  ', ' (--dry-run lists all)'),
+    `${cause} can remove ${amount} from ${counted(losses.length, 'queue')}:`,
+    ...sorted.slice(0, shown).map(({ text }) => `  ${visible(text)}`),
+    ...andMore(losses.length - shown, '  ', hint),
   ];
 }
 
@@ -184,67 +248,4 @@ export function describeLosses(losses: readonly Loss[], shown: number): readonly
 async function listInTime(api: ManagementApi, vhost: string, query: NonNullable<RequestOptions['query']>) {
   const answer = await api.request('GET', path`queues/${vhost}`, { query, deadline: 10_000 }).catch(asUnknown);
   return new Map(expectList<Queue>(api, answer ?? []).map((queue) => [queue.name, queue]));
-}
-
-const limitKeys = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'max-age'] as const;
-type LimitKey = (typeof limitKeys)[number];
-/** The limits beyond which a queue removes messages, with times in ms. Infinity means none. */
-type Limits = Readonly<Record<LimitKey, number>> & { readonly deadLetters: boolean };
-
-const none = Number.POSITIVE_INFINITY;
-
-function limitsOf(queue: Queue, policy: Settings, version: string): Limits {
-  const { type, arguments: declared = {} } = queue;
-  const given = (key: string) => [policy[key], declared[`x-${key}`]].filter((one) => one !== undefined);
-  // For a stream, the policy replaces the argument.
-  const inForce = (key: string, parse: (value: unknown) => number = Number) =>
-    Math.min(
-      ...given(key)
-        .slice(0, type === 'stream' ? 1 : 2)
-        .map(parse),
-    );
-  const refuses = lengthLimitsOf(queue, policy, version).overflow !== 'drop-head';
-  return {
-    'max-length': refuses ? none : inForce('max-length'),
-    'max-length-bytes': refuses ? none : inForce('max-length-bytes'),
-    'message-ttl': inForce('message-ttl'),
-    expires: inForce('expires'),
-    'max-age': inForce('max-age', ageInMs),
-    deadLetters: given('dead-letter-exchange').length > 0,
-  };
-}
-
-const ageSeconds: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, D: 86_400, M: 2_592_000, Y: 31_536_000 };
-const ageInMs = (age: unknown): number =>
-  Number.parseInt(String(age), 10) * (ageSeconds[String(age).slice(-1)] ?? none) * 1000;
-
-/** `sample` has the statistics. Undefined if the queue is within the limit. */
-function lossAt(key: LimitKey, limits: Limits, queue: Queue, sample: Queue = {}): Hit | undefined {
-  const limit = limits[key];
-  const unknown = (text: string): Hit => ({ text, messages: undefined });
-  if (queue.type === 'stream') return unknown(`${key} would delete the older segments, whose size is unknown`);
-  const ready = isServing(queue.state) ? queue.messages_ready : undefined;
-  if (ready === undefined) return unknown(`${key} gets tighter, and the number of messages is unknown`);
-  if (ready === 0) return undefined;
-  const [all, verb] = [counted(ready, 'message'), limits.deadLetters ? 'dead-letter' : 'delete'];
-  if (key === 'expires')
-    return {
-      text: `expires would delete it with its ${all} once it is unused for ${duration(limit / 1000)}`,
-      messages: ready,
-    };
-  // A message gets its deadline when it enters the queue.
-  if (key === 'message-ttl')
-    return {
-      text: `message-ttl would ${verb} new messages that wait ${duration(limit / 1000)} behind its ${all}`,
-      messages: 0,
-    };
-  if (key === 'max-length')
-    return ready > limit
-      ? { text: `max-length would ${verb} ${ready - limit} of ${all}`, messages: ready - limit }
-      : undefined;
-  const { messages_ready: sampled, message_bytes_ready: bytes } = sample;
-  if (!sampled || typeof bytes !== 'number')
-    return unknown(`${key} could ${verb} some of ${all}, whose size is unknown`);
-  const excess = ready - Math.floor((limit * sampled) / bytes);
-  return excess > 0 ? { text: `${key} would ${verb} about ${excess} of ${all}`, messages: excess } : undefined;
 }

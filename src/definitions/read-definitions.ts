@@ -13,6 +13,7 @@ import { decodeChunks } from '../text/text-input.js';
 import { DefinedObjects } from './defined-objects.js';
 import { kindSpecs, vhostKinds } from './document.js';
 import { JsonScanner, JsonSyntaxError } from './json-scanner.js';
+import { describeUnknownNames, type UnknownName, UnknownNames } from './unknown-names.js';
 
 export interface DefinitionsFile {
   readonly name: string;
@@ -25,6 +26,9 @@ export interface DefinitionsFile {
   readonly savedError?: string | undefined;
   /** A list that is null or has an item that is no object. It can be compared, but an import fails. */
   readonly malformedList?: ObjectKind | undefined;
+  /** The lists that the file has, even if they are empty. */
+  readonly lists?: ReadonlySet<string>;
+  readonly unknownNames?: readonly UnknownName[];
 }
 
 export interface ReadDefinitionsOptions {
@@ -77,6 +81,13 @@ export function requireDefinitions(file: DefinitionsFile): DefinitionsFile {
   throw new DataError(describeOtherContent(file), { hint: 'Check the path, or export the definitions again.' });
 }
 
+/** Returns a warning for each list or field that the server would ignore. */
+export function unknownNameWarnings({ name, content, unknownNames = [] }: DefinitionsFile): readonly string[] {
+  // Other JSON has nothing but unknown names.
+  const shown = unknownNames.filter(({ place, meant }) => content !== 'other' || (place === 'list' && meant));
+  return describeUnknownNames(name, shown).map((line) => `Warning: ${line}`);
+}
+
 /** Says what a file holds instead of definitions. */
 export function describeOtherContent({ name, content, savedError }: DefinitionsFile): string {
   const start = `${name} has no valid definitions`;
@@ -100,6 +111,7 @@ class DefinitionsReader {
   readonly #objects = new DefinedObjects();
   readonly #header: Record<string, unknown> = {};
   readonly #lists = new Set<string>();
+  readonly #unknown = new UnknownNames();
   /** The virtual hosts that objects name. Two are enough to know that there are several. */
   readonly #vhosts = new Set<string>();
   #malformedList: ObjectKind | undefined;
@@ -115,7 +127,10 @@ class DefinitionsReader {
   }
 
   member(key: string, isList: boolean): boolean {
-    if (!isKind(key)) return !isList && headerKeys.includes(key);
+    if (!isKind(key)) {
+      this.#unknown.addMember(key, isList);
+      return !isList && headerKeys.includes(key);
+    }
     if (this.#lists.has(key)) {
       throw new JsonSyntaxError(`${this.name} is ambiguous`, {
         hint: `${this.name} has the list "${key}" twice, and the server reads only one. Merge the two lists.`,
@@ -135,6 +150,7 @@ class DefinitionsReader {
 
   #add(kind: ObjectKind, json: string): void {
     const record = asRecord(parseJson(json));
+    this.#unknown.addObject(kind, record);
     if (!vhostKinds.includes(kind)) this.#hasGlobalObject = true;
     else if (typeof record.vhost !== 'string') this.#hasUnplacedObject = true;
     else {
@@ -148,7 +164,13 @@ class DefinitionsReader {
 
   finish(): DefinitionsFile {
     this.scanner.write('', true);
-    const common = { name: this.name, objects: this.#objects, malformedList: this.#malformedList };
+    const common = {
+      name: this.name,
+      objects: this.#objects,
+      malformedList: this.#malformedList,
+      lists: this.#lists,
+      unknownNames: this.#unknown.all,
+    };
     const { original_vhost_name: original, rabbitmq_definition_format: format, error, reason } = this.#header;
     if (!this.scanner.isObject) return { ...common, content: 'no-object' };
     if (this.#lists.size === 0) {

@@ -4,11 +4,12 @@ import { emptyIfNotFound } from '../api/refusals.js';
 import { exchangeItems, listBindings } from '../api/topology.js';
 import { collectItems } from '../async/items.js';
 import { readMemberStates } from '../cluster/member-states.js';
-import { CheckFailed } from '../errors.js';
+import { CheckFailed, DataError } from '../errors.js';
 import { isServing } from '../queues/shards.js';
 import { commandToType } from '../text/advice.js';
 import { DefinedObject, type DefinedObjects } from './defined-objects.js';
 import { isOwnObject } from './own-objects.js';
+import type { DefinitionsFile } from './read-definitions.js';
 
 export interface StaleBindings {
   /** Their records have the `properties_key`. */
@@ -55,6 +56,27 @@ export async function findStaleBindings(api: ManagementApi, file: DefinedObjects
     removable: judged.flatMap(({ object, harm }) => (harm ? [] : [object])),
     spared: judged.flatMap(({ object, harm }) => (harm ? [{ object, harm }] : [])),
   };
+}
+
+/** Throws DataError if a slip in the file could make bindings look stale that it means to keep. */
+export function requireReadableBindings({ name, lists, malformedList, unknownNames = [] }: DefinitionsFile): void {
+  const refusal = (problem: string, remedy: string) =>
+    new DataError(`bindings cannot be pruned, because ${name} ${problem}`, { hint: `${remedy} Nothing was changed.` });
+  const list = unknownNames.find(({ meant }) => meant === 'bindings');
+  if (list)
+    throw refusal(`has the unknown name ${JSON.stringify(list.name)}`, 'Rename it to "bindings", or remove it.');
+  if (!lists?.has('bindings'))
+    throw refusal(
+      'has no list "bindings"',
+      'Add the list. To remove all bindings of its queues, write "bindings": [].',
+    );
+  if (malformedList === 'bindings') throw refusal('has a binding that is not an object', 'Correct or remove it.');
+  const field = unknownNames.find(({ place, meant, lacking }) => place === 'bindings' && (meant ?? lacking));
+  if (field === undefined) return;
+  throw refusal(
+    `has a binding with the unknown field ${JSON.stringify(field.name)}`,
+    field.meant ? `Rename it to "${field.meant}".` : `Correct or remove it, or add the field "${field.lacking}".`,
+  );
 }
 
 /** Throws CheckFailed if the cluster may hide a binding of the file's queues, or bring a removed one back. */

@@ -36,12 +36,17 @@ export async function stopMirroring(
   policy: Policy,
 ): Promise<void> {
   const { vhost = '', name = '', pattern = '', priority = 0, 'apply-to': applyTo = 'all' } = policy;
+  const { definition } = withoutMirroring(policy) ?? {};
+  if (definition === undefined) return deletePolicy(api, vhost, name, kind);
+  await putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
+}
+
+/** Undefined if no keys remain. */
+export function withoutMirroring(policy: Policy): Policy | undefined {
   const kept = Object.entries(policy.definition ?? {}).filter(
     ([key]) => !(key.startsWith('ha-') && policyKeys.has(key)),
   );
-  if (kept.length === 0) return deletePolicy(api, vhost, name, kind);
-  const definition = Object.fromEntries(kept);
-  await putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
+  return kept.length === 0 ? undefined : { ...policy, definition: Object.fromEntries(kept) };
 }
 
 /** A hint on the replacement for mirrored queues, for errors on RabbitMQ 4. */

@@ -249,6 +249,18 @@ describe('definitions in git', () => {
     expect(await diff(more, '-p', '/', '--with-permissions')).toMatchObject({ code: 0 });
   });
 
+  it('every reader names an unknown list, and pruning stops before its first request', async () => {
+    const file = saved('slip.json', { ...whole, binding: [binding] });
+    const warning = expect.stringContaining('unknown list "binding", which RabbitMQ ignores. Did you mean "bindings"?');
+    for (const flags of [{}, { 'dry-run': true }, { verify: true }])
+      expect((await importing(file, flags, posting(undefined))).notes).toContainEqual(warning);
+    expect(await diff({ binding: [binding] })).toMatchObject({ code: 0, stderr: warning });
+    expect(await importing(file, { 'prune-bindings': true, yes: true })).toMatchObject({
+      error: { exitCode: 65 },
+      seen: [],
+    });
+  });
+
   it('the JSON has the parts of a binding, and no own objects', async () => {
     const { stdout } = await diff({ ...own, bindings: [...own.bindings, binding] }, '-o', 'json');
     expect(JSON.parse(stdout).differences).toMatchObject([{ binding: parts }]);
@@ -295,7 +307,7 @@ describe('definitions in git', () => {
       ...faults,
     };
     const { error, seen } = await importing(
-      saved('1.json', whole),
+      saved('1.json', { ...whole, bindings: [] }),
       { 'prune-bindings': true },
       { answers, interactive: true, confirm: async () => true, ...given },
     );

@@ -5,18 +5,21 @@ import { getFullOverview, putClusterName } from '../../api/overview.js';
 import { isFound } from '../../api/refusals.js';
 import { getCurrentUser, getUser } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
-import { uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
+import { uncheckedBlocker, type Verdict, warning } from '../../checks/preflight/verdict.js';
+import { importedPolicyVerdicts } from '../../checks/topology/imported-policies.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { importWithoutGrants } from '../../definitions/import.js';
 import { parseDefinitions, textSource } from '../../definitions/read-definitions.js';
+import { describeUnknownNames } from '../../definitions/unknown-names.js';
 import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { awaitSeenByAll } from '../../runs/membership/agreement.js';
 import { joiningNodeContext } from '../../runs/membership/rollback.js';
+import { applyOverrides } from '../../runs/preflight/preflight.js';
 import { installsFirstNode } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
@@ -41,8 +44,8 @@ export const createCluster: Procedure<CreationPlan> = {
     const { plan, verdicts } = await addNode.plan(cluster, runNodes, options);
     const [first] = runNodes.members;
     const toDo = first === undefined ? [] : await pendingSetupSteps(cluster, first, plan.options);
-    const lockout = toDo.includes('import') ? await checkLockout(cluster, plan.options) : [];
-    return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...lockout] };
+    const ofImport = toDo.includes('import') ? await checkImport(cluster, plan.options) : [];
+    return { plan: { ...plan, toDo }, verdicts: [...verdicts, ...applyOverrides(ofImport, options)] };
   },
   before: async (engine) => {
     // Prompt for passwords now, not in the middle of the run.
@@ -78,6 +81,17 @@ export const createCluster: Procedure<CreationPlan> = {
     }
   },
 };
+
+async function checkImport(cluster: Cluster, options: CreationOptions): Promise<readonly Verdict[]> {
+  const { definitions: file = '' } = options;
+  const { objects, unknownNames = [] } = parseDefinitions(printJson(await readDefinitions(file)), file);
+  return [
+    ...describeUnknownNames(file, unknownNames).map((problem) => ({ check: 'definitions', ...warning(problem) })),
+    ...(await checkLockout(cluster, options)),
+    // The first node keeps its queues.
+    ...(cluster.awaitsInstall ? [] : await importedPolicyVerdicts(cluster, objects)),
+  ];
+}
 
 /** Blocks definitions that change the current user's password: the run could not release its lock. */
 async function checkLockout(

@@ -23,7 +23,10 @@ export const createClusterSpec: NodeOperationSpec<CreationPlan, CreationFlags> =
     'release',
     'guest',
   ],
-  overrides: joinOverrides,
+  overrides: {
+    ...joinOverrides,
+    'message-loss': 'import --definitions even if their policies remove messages from existing queues',
+  },
   localFiles: ['definitions', 'adminPasswordFile', 'guestPasswordFile'],
   lock: { ...clusterLock, open: (run) => lockOnceInstalled(clusterLock.open(run), run.cluster) },
   texts: creationTexts,

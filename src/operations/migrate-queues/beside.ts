@@ -8,6 +8,8 @@ import { isFound } from '../../api/refusals.js';
 import { declareExchange, declareQueue, exchangeItems, hasVoidValue, listExchangeNames } from '../../api/topology.js';
 import { getVhost, putVhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
+import { judgePolicyWrites, lossLines, type PolicyWrite } from '../../definitions/policy-losses.js';
+import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.js';
@@ -83,6 +85,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   await copyTopology(run, [vhost, into], declared, { whole: true });
   await saveRings(run);
   await restoreRings(run, into);
+  const writes: (PolicyWrite & { readonly policy: Policy })[] = [];
   for (const kind of policyKinds) {
     const originals = (await listPolicies(api, vhost, kind)).filter(
       (policy) => kind !== 'policies' || !isSuperseded(policy, record, others),
@@ -95,9 +98,12 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
       const kept = hasFeature(run.version, 'mirrored_queues')
         ? { ...policy.definition }
         : without(/^ha-/, policy.definition);
-      await writePolicy(run, into, { ...policy, definition: Object.keys(kept).length > 0 ? kept : noLimit }, kind);
+      const definition = Object.keys(kept).length > 0 ? kept : noLimit;
+      writes.push({ kind, vhost: into, name: policy.name ?? '', policy: { ...policy, definition } });
     }
   }
+  await refuseLosses(run, writes, new Set(lasting.map(({ name }) => name)));
+  for (const { policy, kind } of writes) await writePolicy(run, into, policy, kind);
   await run.wait(() =>
     compareWithPlan(
       run,
@@ -105,6 +111,17 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
       record.queues.filter(({ name }) => present.has(name)),
     ),
   );
+}
+
+/** The plan demands a new virtual host, but somebody may have filled it while the run was paused. */
+async function refuseLosses(run: MigrationRun, writes: readonly PolicyWrite[], copied: ReadonlySet<unknown>) {
+  const { losses } = await judgePolicyWrites(run.api, writes, run.version);
+  // A queue that the run has just declared may have no count yet.
+  const real = losses.filter(({ queue, messages }) => !copied.has(queue) || Number(messages) > 0);
+  if (real.length === 0) return;
+  throw new CheckFailed(lossLines('the copied policies', real, 20).join('\n'), {
+    hint: 'No policy was copied. Move the messages of these queues away and delete the queues, then resume.',
+  });
 }
 
 /** True for a mirroring policy that only converted queues had, and that means nothing to exchanges. */

@@ -42,9 +42,12 @@ export const restore: Procedure<RestorePlan> = {
     const todo = new Set<string>();
     // A damaged backup already has a blocker, and may be unreadable.
     if (restores.includes('definitions') && !isDamaged) {
-      const { preview, warnings } = await planRestoreImport(cluster, await readBackupDefinitions(backupDir, manifest));
+      const { preview, verdicts: found } = await planRestoreImport(
+        cluster,
+        await readBackupDefinitions(backupDir, manifest),
+      );
       details.push(...importPreviewLines(preview));
-      verdicts.push(...warnings, ...definitionVerdicts(preview), ...(await lockoutVerdicts(cluster, preview)));
+      verdicts.push(...found, ...definitionVerdicts(preview), ...(await lockoutVerdicts(cluster, preview)));
       const [first] = members;
       if (first !== undefined && !isImported(preview)) todo.add(first.name);
     }

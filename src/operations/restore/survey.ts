@@ -4,6 +4,7 @@ import { asRecord } from '../../api/shapes.js';
 import { hasVoidValue } from '../../api/topology.js';
 import { getCurrentUser } from '../../api/users.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
+import { importedPolicyVerdicts } from '../../checks/topology/imported-policies.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { runParameters } from '../../cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../cluster/runs/member.js';
@@ -122,11 +123,11 @@ export async function previewRestoreImport({ api }: Cluster, { objects }: Placed
 export const previewWithoutLinks = (current: DefinedObjects, saved: DefinedObjects): ImportPreview =>
   previewImport(current, saved, (index) => belongsToLink(saved.at(index).kind, saved.at(index).record));
 
-/** Like `previewRestoreImport`, with warnings about objects that the server would refuse or skip. */
+/** Like `previewRestoreImport`, with verdicts about objects that the server would refuse or skip, and about policies. */
 export async function planRestoreImport(
   cluster: Cluster,
   { objects, omitsMigration }: BackupDefinitions,
-): Promise<{ readonly preview: ImportPreview; readonly warnings: readonly Verdict[] }> {
+): Promise<{ readonly preview: ImportPreview; readonly verdicts: readonly Verdict[] }> {
   const current = await fetchImportTarget(cluster.api, objects, {}, readOptions);
   const obstacles = findObstacles(current, objects, await fetchBroker(cluster.api, (await cluster.version()).rabbitmq));
   const preview = previewWithoutLinks(current, objects);
@@ -150,7 +151,7 @@ export async function planRestoreImport(
         : [],
     )
     .map((problem): Verdict => ({ check: 'definitions', level: 'warning', problem }));
-  return { preview, warnings };
+  return { preview, verdicts: [...warnings, ...(await importedPolicyVerdicts(cluster, objects))] };
 }
 
 /** True if nothing is left to import. */
