@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Policy } from '../../src/api/policies.js';
-import { importedPolicyVerdicts } from '../../src/checks/topology/imported-policies.js';
+import { importedPolicyVerdicts } from '../../src/checks/preflight/imported-policies.js';
 import { confirmParameterWrite, confirmPolicyWrite, confirmPolicyWrites } from '../../src/cli/support/policy-writes.js';
 import { judgePolicyWrites, type PolicyWrite } from '../../src/definitions/policy-losses.js';
 import { parseDefinitions } from '../../src/definitions/read-definitions.js';

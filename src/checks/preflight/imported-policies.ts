@@ -2,7 +2,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import type { DefinedObjects } from '../../definitions/defined-objects.js';
 import { judgePolicyWrites, lossLines, policyWritesOf } from '../../definitions/policy-losses.js';
 import { CliError, Interrupted } from '../../errors.js';
-import { uncheckedBlocker, type Verdict } from '../preflight/verdict.js';
+import { uncheckedBlocker, type Verdict } from './verdict.js';
 
 /** Blocks a run whose import of these definitions would cost existing queues their messages or dead letter exchange. */
 export async function importedPolicyVerdicts(
