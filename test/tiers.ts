@@ -48,6 +48,7 @@ export const sweepFiles = [
   'hosts/certificate-files.test.ts',
   'hosts/change-queue-',
   'hosts/compose-file.test.ts',
+  'hosts/definition-slips/',
   'hosts/delete-vhost.test.ts',
   'hosts/doctor-faults.test.ts',
   'hosts/drain-clients.test.ts',
