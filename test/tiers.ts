@@ -96,6 +96,7 @@ export const sweepFiles = [
   'upgrade-hosts/khepri-release.test.ts',
   'upgrade-hosts/lab-',
   'upgrade-hosts/matrix-',
+  'upgrade-hosts/membership/',
   'upgrade-hosts/migrated-release.test.ts',
   'upgrade-hosts/mirrored-release.test.ts',
   'upgrade-hosts/missing-data.test.ts',
