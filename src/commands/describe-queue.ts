@@ -1,15 +1,18 @@
+import { noSuchVhost } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { noSuchQueue } from '../cli/support/explain-errors.js';
+import { visibleVhosts } from '../cluster/visibility.js';
+import { DataError } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
-import { type Result, value } from '../format/result.js';
+import { type Result, type Sink, value } from '../format/result.js';
+import { commandToType } from '../text/advice.js';
 
 export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   static override readonly section = 'queues_and_messages';
   static override summary =
     'Shows one queue: replicas, rates, the origin of each setting, bindings, dead letters, consumers and health';
   static override needs: Needs = { via: 'http', tag: 'management' };
-  static override guide = 'docs/health.md';
+  static override guide = 'docs/describe.md';
   static override repeatable = true;
   static override args = { queue: text('name of the queue') };
   static override flags = { vhost };
@@ -22,10 +25,16 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
     const { cluster, settings, args, flags, outputFormat, colour } = this.context;
     const { describeQueue } = await import('../describe/queue.js');
     const queue = await describeQueue(cluster, settings, flags.vhost, args.queue);
-    if (queue === undefined) throw noSuchQueue(args.queue, flags.vhost, (await this.version()).rabbitmq);
+    if (queue === undefined) {
+      if (!(await visibleVhosts(cluster.api)).names.includes(flags.vhost)) throw noSuchVhost(flags.vhost)();
+      const list = commandToType('list_queues', [], { vhost: flags.vhost });
+      throw new DataError(`There is no queue "${args.queue}" in virtual host "${flags.vhost}"`, {
+        hint: `To list its queues: ${list}`,
+      });
+    }
     if (outputFormat !== 'text') return value(queue as unknown as Term);
     const screen = (await import('../describe/queue-text.js')).queueText(queue, colour.stdout);
-    const start = async (sink: (stream: 'stdout', chunk: Uint8Array) => unknown) => {
+    const start = async (sink: Sink) => {
       await sink('stdout', Buffer.from(screen));
       return 0;
     };

@@ -6,7 +6,7 @@ import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/fla
 import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { counted } from '../format/prose.js';
-import type { Result } from '../format/result.js';
+import type { Layout, Result, Rows } from '../format/result.js';
 import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
 import { commandToType } from '../text/advice.js';
 
@@ -14,6 +14,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Fetches messages from the head of a queue and, by default, requeues them';
   static override needs: Needs = { via: 'http', tag: 'management' };
+  static override guide = 'docs/describe.md';
   static override readonly formatter = 'table';
   static override args = { queue: text('name of the queue') };
   static override flags = {
@@ -26,7 +27,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
         'ack_requeue_true',
       ),
     ),
-    truncate: rabbitctlOnly(byteSize('maximum bytes to show of each payload')),
+    truncate: rabbitctlOnly(byteSize('maximum bytes to show of each payload; a terminal shows 16 KiB by default')),
   };
   static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 -o json | jq '.[].payload'",
@@ -58,14 +59,17 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
       const loss = `The broker may have removed up to ${counted(count, 'message')}, and none was printed.`;
       throw Object.assign(error, { hint: [loss, error.hint].filter(Boolean).join('\n') });
     });
+    const { messageBlocks } = await import('../describe/message-text.js');
+    // The terminal has the only copy of a message that was removed.
+    const view = (_: unknown, layout: Layout) => messageBlocks(messages, removes || truncate !== undefined, layout);
     if (messages.length > 0) {
-      if (removes) return this.#removed(messages);
+      if (removes) return { ...this.#removed(messages), view };
       await this.#warnOfDeliveryLimit(messages);
     }
-    return { kind: 'rows', columns, rows: messages.map(rowOf), streamed: false };
+    return { kind: 'rows', columns, rows: messages.map(rowOf), streamed: false, view };
   }
 
-  #removed(messages: readonly Message[]): Result {
+  #removed(messages: readonly Message[]): Rows {
     const { args, flags, note } = this.context;
     const removal = `Removed ${counted(messages.length, 'message')} from queue "${args.queue}"`;
     // A pipe accepts output that its reader never reads, so not every loss can be noticed.

@@ -2,6 +2,7 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { pickColumns } from '../cli/support/rows-over-http.js';
 import type { NodeRow } from '../describe/node-list.js';
+import { folded } from '../format/prose.js';
 import { type Result, unknownCell } from '../format/result.js';
 import { visible } from '../format/visible.js';
 
@@ -16,7 +17,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
   static override readonly section = 'cluster_management';
   static override summary = 'Lists the nodes with their state, version, memory, disk, connections, leaders and alarms';
   static override needs: Needs = { via: 'http', tag: 'monitoring' };
-  static override guide = 'docs/health.md';
+  static override guide = 'docs/describe.md';
   static override wideColumns = all.join(' ');
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(all, defaults) };
@@ -41,7 +42,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
       import('../describe/node-table.js'),
     ]);
     const { nodes, unknown } = await listNodeRows(cluster, names);
-    for (const { subject, reason } of unknown) note(visible(`Warning: cannot show ${subject}: ${reason}`));
+    for (const { subject, reason } of unknown) note(folded(visible(`Warning: cannot show ${subject}: ${reason}`)));
     const rows = nodes.map((node) => names.map((name) => node[name] ?? unknownCell));
     return { kind: 'rows', columns: names, rows, streamed: false, view: nodeTable(names) };
   }

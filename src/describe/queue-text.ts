@@ -1,4 +1,3 @@
-import { printJson } from '../api/json.js';
 import { formatNumber, queueName } from '../checks/finding.js';
 import { type Paint, painter } from '../format/colours.js';
 import { counted, displayWidth, folded, textWidth } from '../format/prose.js';
@@ -9,6 +8,7 @@ import { commandStartIn } from '../text/advice.js';
 import { joinFirst } from '../text/first-few.js';
 import { formatBytes, formatRate } from '../watch/format-numbers.js';
 import type { DeadLetters } from './dead-letters.js';
+import { valueText } from './message-text.js';
 import type { QueueDescription } from './queue.js';
 import type { Setting, Source } from './queue-settings.js';
 
@@ -29,7 +29,7 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
     [replicas?.length === 0 ? 'Node' : 'Leader', leader === null ? null : [leader]],
     [queue.type === 'classic' ? 'Mirrors' : 'Replicas', replicas && joined(replicas.map(replicaText))],
     ['Messages', queue.messages === null ? null : [countsText(queue)]],
-    ['Per second', queue.publish_rate === null ? null : [ratesText(queue)]],
+    ['Per second', ratesText(queue)],
     ['Settings', settings && orNone(settingLines(settings, paint))],
     [
       'Not applied',
@@ -71,11 +71,16 @@ function countsText(queue: QueueDescription): string {
   return `${amount(queue.messages)}${size}${queue.type === 'stream' ? '' : parts}`;
 }
 
-const ratesText = (queue: QueueDescription): string =>
-  `${formatRate(queue.publish_rate)} published, ${formatRate(queue.deliver_rate)} delivered, ${formatRate(queue.ack_rate)} acknowledged, ${formatRate(queue.redeliver_rate)} redelivered`;
-
-const valueText = (value: unknown): string =>
-  typeof value === 'string' ? shownName(value) : visible(printJson(value));
+function ratesText(queue: QueueDescription): readonly string[] | undefined {
+  const rates = [
+    [queue.publish_rate, 'published'],
+    [queue.deliver_rate, 'delivered'],
+    [queue.ack_rate, 'acknowledged'],
+    [queue.redeliver_rate, 'redelivered'],
+  ] as const;
+  const known = rates.flatMap(([rate, verb]) => (rate === null ? [] : `${formatRate(rate)} ${verb}`));
+  return known.length === 0 ? undefined : [[...known, ...(known.length < 4 ? ['the rest is unknown'] : [])].join(', ')];
+}
 
 const sourceName = ({ origin, policy }: Omit<Source, 'value'>): string =>
   `${origin.replace('_', ' ')}${policy === null ? '' : ` ${shownName(policy)}`}`;
@@ -121,7 +126,10 @@ function consumerLines(consumers: Part<'consumers'>, paint: Paint): readonly str
     `${isLimit(one) ? 'up to ' : ''}${amount(one.unacknowledged)}`,
   ]);
   const layout = { tableHeaders: true, silent: false, width: textWidth(Number.POSITIVE_INFINITY) - margin, paint };
-  return [...drawTable(['client', 'from', 'prefetch', 'unacked'], rows, layout)].join('').trimEnd().split('\n');
+  return [...drawTable(['client name', 'user@host', 'prefetch', 'unacked'], rows, layout)]
+    .join('')
+    .trimEnd()
+    .split('\n');
 }
 
 function healthLines({ findings, not_checked: unchecked }: Part<'health'>, name: string, paint: Paint) {

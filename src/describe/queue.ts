@@ -1,7 +1,7 @@
 import { type ManagementApi, path } from '../api/management-api.js';
 import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.js';
 import { type Queue, withCurrentPlacement } from '../api/queues.js';
-import { expectList, expectObject, messageRate } from '../api/shapes.js';
+import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.js';
 import type { Binding } from '../api/topology.js';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.js';
 import { isOutOfService, type ScannedQueue } from '../checks/facts/queue-scan.js';
@@ -48,9 +48,6 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
     hasStatistics ? describeConsumers(api, queue, gaps) : undefined,
     gaps.read('health', () => askHealth(cluster, api, options, overview, scanned)),
   ]);
-  const hasRates = hasStatistics && statisticsModeOf(overview ?? {}) === 'rates';
-  if (hasStatistics && !hasRates) gaps.add('rates', whyNoRates(overview ?? {}));
-  const rate = (counter: string) => (hasRates ? (messageRate(queue, [counter], 'messages') ?? null) : null);
   const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
   return {
     vhost,
@@ -66,10 +63,7 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
     messages_ready: count('messages_ready'),
     messages_unacknowledged: count('messages_unacknowledged'),
     message_bytes: count('message_bytes'),
-    publish_rate: rate('publish'),
-    deliver_rate: rate('deliver_get'),
-    ack_rate: rate('ack'),
-    redeliver_rate: rate('redeliver'),
+    ...ratesOf(scanned, overview ?? {}, consumers ?? [], gaps),
     settings: explained?.settings ?? null,
     policies: explained?.policies ?? null,
     bindings:
@@ -114,6 +108,31 @@ async function readFigures(
     return { messages, messages_ready, messages_unacknowledged, state } as Queue;
   });
   return { queue: { ...queue, ...totals }, hasStatistics: false };
+}
+
+function ratesOf(
+  { queue, hasStatistics }: ScannedQueue,
+  overview: Overview,
+  consumers: readonly { readonly shares_channel: boolean | null }[],
+  gaps: Gaps,
+) {
+  const hasRates = hasStatistics && statisticsModeOf(overview) === 'rates';
+  if (hasStatistics && !hasRates) gaps.add('rates', whyNoRates(overview));
+  const rate = (counter: string, mayBeUncounted: boolean) => {
+    const measured = hasRates ? (messageRate(queue, [counter], 'messages') ?? null) : null;
+    return measured === 0 && mayBeUncounted ? null : measured;
+  };
+  // Only channels count messages. Dead letters and the clients of other protocols have none.
+  const hasOtherReaders = rate('deliver_get', false) === 0 && consumers.some((one) => one.shares_channel === null);
+  const rates = {
+    publish_rate: rate('publish', (rateOf(queue, 'messages') ?? 0) > 0),
+    deliver_rate: rate('deliver_get', hasOtherReaders),
+    ack_rate: rate('ack', hasOtherReaders),
+    redeliver_rate: rate('redeliver', hasOtherReaders),
+  };
+  if (hasRates && Object.values(rates).includes(null))
+    gaps.add('rates', 'the server counts only what clients of AMQP 0-9-1 and STOMP publish and consume');
+  return rates;
 }
 
 /** The members of a quorum queue or stream, or the mirrors of a classic queue. */

@@ -97,7 +97,7 @@ function column(name: string, index: number, rows: readonly Row[], hasHeader: bo
 const widestOf = (texts: readonly string[]): number =>
   texts.reduce((widest, text) => Math.max(widest, displayWidth(text)), 0);
 
-const [minTextWidth, minTitleWidth] = [8, 7];
+const minWidth = 9;
 
 /**
  * Shrinks titles, then other text, and names last, until the table fits. Numbers stay whole, and different texts stay
@@ -113,8 +113,8 @@ function shrinkToFit(columns: readonly TerminalColumn[], width: number, hasHeade
     const { title, cells, numeric } = column;
     const [whole, isName] = [widestOf(cells), names.includes(column)];
     const forMiddle = isName ? widthApart(cells, shortenMiddle) : Number.POSITIVE_INFINITY;
-    const forCells = numeric ? whole : Math.min(whole, Math.max(minTextWidth, Math.min(forMiddle, widthApart(cells))));
-    const forTitle = Math.max(minTitleWidth, ...titles.map((other) => widthApart([title, other], cutTitle)));
+    const forCells = numeric ? whole : Math.min(whole, Math.max(minWidth, Math.min(forMiddle, widthApart(cells))));
+    const forTitle = Math.max(minWidth, ...titles.map((other) => widthApart([title, other], cutTitle)));
     return { column, whole, isName, forMiddle, least: Math.min(column.width, Math.max(forCells, forTitle)) };
   });
   if (limits.reduce((spare, { column, least }) => spare + column.width - least, 0) < excess) return;
@@ -135,7 +135,7 @@ function shrinkToFit(columns: readonly TerminalColumn[], width: number, hasHeade
 /** The columns that say which object a row is about. */
 function nameColumns(columns: readonly TerminalColumn[]): readonly TerminalColumn[] {
   const texts = columns.filter(({ numeric }) => !numeric);
-  const named = texts.filter(({ title }) => /(^|[_ ])name$|^(queue|stream)$/i.test(title));
+  const named = texts.filter(({ title }) => /(^|[_ @])(name|host)$|^(queue|stream)$/i.test(title));
   return named.length > 0 ? named : texts.slice(0, 1);
 }
 

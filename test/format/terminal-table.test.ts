@@ -105,7 +105,7 @@ describe('width', () => {
   test('cuts other text at its end, and then the name in its middle', async () => {
     const lines = (await textOf(long, 'table', { ...people, width: 60 })).trimEnd().split('\n');
     expect(lines.map(displayWidth).every((width) => width <= 60)).toBe(true);
-    expect(lines[1]).toMatch(/^x+…x+ +1,234 {2}y{7}…$/);
+    expect(lines[1]).toMatch(/^x+…x+ +1,234 {2}y{8}…$/);
     expect(lines[2]).toMatch(/^日+…日+ +5 {2}p$/);
   });
 
@@ -129,12 +129,12 @@ describe('width', () => {
     const titles = ['vhost', 'name', 'messages_ready', 'messages_unacknowledged', 'operator_policy'];
     const table = list(titles, [['production-europe', 'billing.invoice-created.error', 0, 0, '']]);
     const at = async (width: number) => (await textOf(table, 'table', { ...people, width })).split('\n').slice(0, 2);
-    expect((await at(75))[1]).toMatch(/^production-europe {2}billing.invoice-created.error/);
-    expect(await at(66)).toEqual([
-      'vhost     name                            …ready  …unack…  ope…icy',
-      'product…  billing.invoice-created.error        0        0',
+    expect((await at(81))[1]).toMatch(/^production-europe {2}billing.invoice-created.error/);
+    expect(await at(73)).toEqual([
+      'vhost      name                              …ready  …unackno…  oper…licy',
+      'producti…  billing.invoice-created.error          0          0',
     ]);
-    expect((await at(53))[1]).toMatch(/^product… {2}billing…ed.error /);
+    expect((await at(60))[1]).toMatch(/^producti… {2}billing…ed.error /);
   });
 
   test('names that differ only in their middle lose their ends', async () => {

@@ -1,4 +1,5 @@
 // npm run pictures: upgrades three real hosts from 3.13.7 to 4.2.5 under traffic, and saves what the terminals show.
+// With the argument describe-queue, it makes only that picture.
 import { writeFileSync } from 'node:fs';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { Operator } from '../hosts/operator.js';
@@ -9,21 +10,37 @@ import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { publishAll } from '../traffic/messages-kept.js';
 import { startTraffic } from '../traffic/traffic.js';
+import { startQueueScene } from './queue-scene.js';
 import { Screen } from './screen.js';
 import { svgOf } from './svg.js';
 
 const lab = await upLab({ suite: '3.13', hosts: 3, prefix: 'mq' });
 const operator = new Operator(lab, { hosts: lab.hosts });
 try {
-  await takePictures(lab);
+  await lab.formCluster();
+  await takeQueuePicture(lab);
+  if (process.argv[2] !== 'describe-queue') await takePictures(lab);
 } finally {
   operator.leave();
   await lab.down();
 }
 
+async function takeQueuePicture({ hosts }: Lab): Promise<void> {
+  const endScene = await startQueueScene(lab, hosts[0] as LabHost);
+  try {
+    const describe = async () => {
+      const screen = new Screen(operator, ['describe-queue', 'orders', '-p', 'shop']);
+      await screen.ended;
+      return /\d{3} ready.*\d\d published.*billing-/s.test(screen.text) && screen;
+    };
+    save('describe-queue', await until('a backlog', describe, { every: 3000 }), 'rabbitctl describe-queue');
+  } finally {
+    await endScene();
+  }
+}
+
 async function takePictures({ hosts, username, password }: Lab): Promise<void> {
   const [first, , third] = hosts as [LabHost, LabHost, LabHost];
-  await lab.formCluster();
   await publish(lab, [...(await presentPackages('3.13')), ...(await packagesOf('3.13', '4.2'))]);
   const quorum = { 'x-queue-type': 'quorum' };
   await asAdministrator(lab, first)('PUT', 'queues/%2F/audit', { durable: true, arguments: quorum });
