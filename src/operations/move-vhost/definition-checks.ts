@@ -1,5 +1,6 @@
 // Judges what the target would make of the definitions. The plan shows this, and the run repeats it before each copy.
 
+import type { Permission } from '../../api/permissions.js';
 import { asRecord } from '../../api/shapes.js';
 import { tagsOf } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
@@ -145,6 +146,8 @@ function users({ options: { vhost, from, to }, source, target, comparison }: Jud
     ...target.users.filter(isAdministrator).map(({ name }) => name),
   ]);
   const { namesakes, missing, queues } = comparison;
+  const present = new Set(target.permissions.map(({ user }) => user));
+  const isNew = ({ user }: Permission) => !present.has(user);
   const bound = new Set(source.bindings.map(({ destination }) => destination));
   return [
     ...liftedBy(
@@ -167,6 +170,12 @@ function users({ options: { vhost, from, to }, source, target, comparison }: Jud
       target.permissions.filter(({ user }) => !permitted.has(user)).map(({ user = '' }) => ({ name: user })),
       `these users keep their permissions in ${vhost} on ${to}, although they have none on ${from}`,
       `To revoke them: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
+    ),
+    ...about(
+      'warning',
+      target.handedOver ? missing.permissions.filter(isNew).map(({ user = '' }) => ({ name: user })) : [],
+      `going back moves all of ${vhost} and closes it on ${from}, also for these users, who did not use it on ${to}`,
+      `Their applications must switch to ${to} too.`,
     ),
     ...refusedRetries(
       source.permissions,
@@ -198,20 +207,25 @@ function notCopied({ options: { vhost, from, to }, source, target, comparison }:
       .filter((one) => !known.has(one.name) && !isOwnObject('exchanges', one))
       .map(({ name }) => `exchange ${name}`),
   ];
-  // One finding shows only a few names, and must not hide a kind.
-  return [
-    ...[...grouped(kept, ({ kind }) => kind).values()].map((some) => some.map(settingText)),
-    retagged.map(({ name }) => `tags of user ${name}`),
-    isBack ? onlyBack : [],
-  ].flatMap((names) =>
+  const named = (names: readonly string[], advice?: string) =>
     about(
       'warning',
       names.map((name) => ({ name })),
       `these differ on ${from}, and stay as ${to} has them`,
+      advice,
+    );
+  const ofUsers = `The limits of a user count in all virtual hosts. To compare them: ${commandInCluster(to, 'list_user_limits', [], { global: true })}`;
+  return [
+    // A finding shows only a few names, which must not hide a kind.
+    ...[...grouped(kept, ({ kind }) => kind)].flatMap(([kind, some]) =>
+      named(some.map(settingText), kind === 'user-limit' ? ofUsers : undefined),
     ),
-  );
+    ...named(retagged.map(({ name }) => `tags of user ${name}`)),
+    ...named(isBack ? onlyBack : []),
+  ];
 }
 
+/** A rehearsal blocks too: it copies the bindings, and the move would then find nothing to lose. */
 const lostOptions = ({ options, comparison }: Judged): readonly RunFinding[] =>
   liftedBy(
     'reset-subscriptions',

@@ -29,6 +29,8 @@ export async function targetVerdicts(api: ManagementApi, judged: Judged, withAcc
   const writes = comparison.policyWrites.map((write) => ({ ...write, vhost }));
   const { changed, losses } = await judgePolicyWrites(api, writes, target.version);
   const reached = changed.filter(({ queue }) => own.has(queue) || (isShared && !target.isClosed));
+  // A copied queue may follow the source in losing its dead letter exchange.
+  const lost = losses.filter(({ queue, isByLimit }) => isByLimit || own.has(queue));
   const keys = joinNames([...new Set(reached.flatMap((one) => one.keys))]);
   const narrow = `Narrow the patterns of the policies on ${from}, or give these objects a policy of higher priority on ${to}. To see the policies: ${commandInCluster(from, 'list_policies', [], { vhost })}`;
   const found: readonly RunFinding[] = [
@@ -56,9 +58,7 @@ export async function targetVerdicts(api: ManagementApi, judged: Judged, withAcc
       'message-loss',
       about(
         'blocker',
-        losses
-          .toSorted((one, other) => (other.messages ?? 1) - (one.messages ?? 1))
-          .map(({ text }) => ({ name: text })),
+        lost.toSorted((one, other) => (other.messages ?? 1) - (one.messages ?? 1)).map(({ text }) => ({ name: text })),
         `the policies of ${from} would cost messages on ${to}`,
       ),
     ),
