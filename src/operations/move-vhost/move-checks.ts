@@ -3,6 +3,7 @@
 import { reachAmqp } from '../../amqp/open.js';
 import type { ClusterNode } from '../../api/nodes.js';
 import type { Parameter } from '../../api/parameters.js';
+import { joinNames } from '../../checks/finding.js';
 import { errorBlocker, notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { belongsToLink } from '../../definitions/link-exchanges.js';
@@ -112,6 +113,8 @@ export function leftoverVerdicts(
     const words = `Only if a rehearsal has left them, ${action}: ${commandInCluster(to, command, [first?.name ?? ''], { vhost })}`;
     return judged ? withPermission(judged, words) : words;
   };
+  const uncounted = (judged?.target.queues ?? []).filter((one) => one.type === 'stream' && !one.counts && isKnown(one));
+  const unknown = `whether these streams on ${to} are empty, because the statistics lack them: ${joinNames(uncounted.map(({ name }) => name))}`;
   const level = levelOfMove(options);
   const found = [
     ...about(
@@ -134,7 +137,11 @@ export function leftoverVerdicts(
       `If they belong to another application, keep them. The move and an abort leave them on ${to}, but the move disconnects that application until it ends.`,
     ),
   ];
-  return toVerdicts('leftovers', liftedBy('queued-messages', found), 'the queues of the target are empty');
+  return toVerdicts(
+    'leftovers',
+    [...liftedBy('queued-messages', found), ...(uncounted.length > 0 ? [notChecked(unknown)] : [])],
+    'the queues of the target are empty',
+  );
 }
 
 export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {

@@ -1,5 +1,6 @@
 import { listNodes } from '../../api/nodes.js';
 import { getGlobalParameter, listParameters } from '../../api/parameters.js';
+import { listQueues } from '../../api/queues.js';
 import { noSuchVhost } from '../../api/refusals.js';
 import { whoAmI } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
@@ -26,7 +27,7 @@ import { commandInCluster } from '../../text/advice.js';
 import { clientVerdicts } from './client-checks.js';
 import { compareDefinitions, isMoved } from './compare.js';
 import { definitionVerdicts } from './definition-checks.js';
-import { readDefinitions, withRecord } from './definitions.js';
+import { type Definitions, readDefinitions, withRecord } from './definitions.js';
 import { clusterVerdicts, linksIn, type MoveSurvey, messageVerdicts, type SideSurvey } from './move-checks.js';
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
 import { isStillClosed, readRecords } from './record.js';
@@ -49,7 +50,7 @@ export async function planMove(
       hint: 'Name the source with -C, and the target with --to.',
     });
   const source = withRecord(ours.definitions, ours.record, theirs.members);
-  const target = withRecord(theirs.definitions, theirs.record, ours.members);
+  const target = withRecord(await withStreamCounts(other, vhost, theirs.definitions), theirs.record, ours.members);
   if (source.vhost === undefined) throw noSuchVhost(vhost)();
   const broker = await fetchBroker(other.api, target.version);
   const comparison = compareDefinitions(source, target, broker);
@@ -117,6 +118,19 @@ async function surveySide(cluster: Cluster, name: string, vhost: string) {
   const fingerprint = JSON.stringify([id, members, nodes.map(({ os_pid }) => os_pid).toSorted()]);
   const side: SideSurvey = { cluster, name, nodes, members, record };
   return { ...side, definitions, roundTrip, fingerprint };
+}
+
+/** Only the statistics count the messages of a stream, some seconds late. */
+async function withStreamCounts({ api }: Cluster, vhost: string, read: Definitions): Promise<Definitions> {
+  if (!read.queues.some(({ type }) => type === 'stream')) return read;
+  const sampled = new Map(
+    (await listQueues(api, vhost, ['name', 'messages', 'consumers'])).map((one) => [one.name, one.messages]),
+  );
+  const queues = read.queues.map((queue) => {
+    const messages = queue.type === 'stream' ? sampled.get(queue.name) : undefined;
+    return typeof messages === 'number' ? { ...queue, counts: { messages, ready: messages } } : queue;
+  });
+  return { ...read, queues };
 }
 
 /** Only a virtual host that serves can move, or the rest of one that has moved to this target. */

@@ -74,8 +74,8 @@ export async function targetVerdicts(api: ManagementApi, judged: Judged, withAcc
 function ownQueues({ source, target }: Judged) {
   const isBack = target.handedOver !== undefined;
   const known = new Set(source.queues.map(({ name }) => name));
-  const own = target.queues.filter(({ name, counts, sample }) => {
-    const isUsed = counts?.messages !== 0 || Boolean(sample?.consumers);
+  const own = target.queues.filter(({ name, type, counts, sample }) => {
+    const isUsed = (type === 'stream' ? counts?.messages : counts?.messages !== 0) || Boolean(sample?.consumers);
     return known.has(name) ? isUsed && !target.isClosed : isUsed || !isBack;
   });
   const users = new Set([...source.permissions.map(({ user }) => user), ...administrators(target)]);
