@@ -195,6 +195,8 @@ export const features = {
   connection_limit_of_streams: { since: ['4.2.7', '4.3.1'] },
   // rabbit_mqtt_processor: before, the options of a subscription are an Erlang record, which HTTP omits.
   mqtt_options_in_binding_table: { since: '4.1.0' },
+  // rabbit_stomp_processor: later it publishes without a channel, so no user's messages show in the statistics.
+  channels_of_stomp: { until: '4.4.0' },
   // Before, the broker keeps the count in that header, and drops a published message that runs in a cycle.
   ignores_published_x_death: { since: '4.0.0' },
   // The notes of 4.0 list this change, but it comes with Erlang 26, which 3.13 already needs.

@@ -163,12 +163,17 @@ export function steadyFlows({ flows, stepMs }: Measurement): readonly WatchedFlo
 }
 
 /**
- * Lists the users whose connections of MQTT or AMQP 1.0 have channels. Later versions serve these protocols without
- * channels, and no longer count their messages. Throws API errors.
+ * Lists the users whose connections of MQTT or AMQP 1.0 have channels, and those of STOMP if `losesStomp`. Later
+ * versions serve these protocols without channels, and no longer count their messages. Throws API errors.
  */
-export async function listPluginClients(api: ManagementApi, { connections }: Measurement): Promise<Connection[]> {
+export async function listPluginClients(
+  api: ManagementApi,
+  { connections }: Measurement,
+  losesStomp: boolean,
+): Promise<Connection[]> {
   const listed = await listConnections(api, ['name', 'vhost', 'user', 'protocol']);
-  const counted = listed.filter(({ name, protocol = '' }) => connections.has(name) && /MQTT|AMQP 1/.test(protocol));
+  const uncounted = losesStomp ? /MQTT|AMQP 1|STOMP/ : /MQTT|AMQP 1/;
+  const counted = listed.filter(({ name, protocol = '' }) => connections.has(name) && uncounted.test(protocol));
   return [...new Map(counted.map((one) => [`${one.vhost}\0${one.user}`, one])).values()];
 }
 

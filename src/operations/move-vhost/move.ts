@@ -203,7 +203,7 @@ export class Move {
   /** The other virtual hosts do not move, so the target will not have their flows. */
   async #noteFlows(): Promise<void> {
     const { engine, vhost } = this.source;
-    await noteFlows(engine, `the move of ${vhost}`, vhost);
+    await noteFlows(engine, `the move of ${vhost}`, vhost, this.target.version);
     const notes = loadFlowNotes(engine);
     if (notes) saveFlowNotes(engine, { ...notes, flows: notes.flows.filter((flow) => flow.vhost === vhost) });
   }

@@ -19,6 +19,7 @@ import { joinNames, queueName } from '../../checks/finding.js';
 import { CliError, Interrupted } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { andMore } from '../../text/first-few.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { wasNamed } from '../engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
 import { lastMessageText } from '../progress/outage-text.js';
@@ -30,9 +31,14 @@ const lagOf = (interval: number): number => interval + 5000;
 
 /**
  * Notes the steady flows just before a step disturbs them, in `vhost` or everywhere. `step` completes "before …".
- * Throws Paused if an earlier step has silenced a flow.
+ * `version` serves the clients afterwards. Throws Paused if an earlier step has silenced a flow.
  */
-export async function noteFlows(engine: Engine, step: string, vhost?: string): Promise<void> {
+export async function noteFlows(
+  engine: Engine,
+  step: string,
+  vhost?: string,
+  version = engine.plan.options.target,
+): Promise<void> {
   if (!watchesFlows(engine)) return;
   // The step's own first attempt may have silenced a flow, so its notes stay.
   const { open, lookedAt } = loadFlowNotes(engine) ?? noFlows;
@@ -42,7 +48,7 @@ export async function noteFlows(engine: Engine, step: string, vhost?: string): P
   const notedAt = isRepeated ? open.notedAt : 0;
   if (notedAt > engine.clock.now() - 60_000)
     return saveFlowNotes(engine, { ...stored, open: { step, vhost, notedAt } });
-  const notes = await withSteadyFlows(engine, stored).catch((error: unknown) => ({
+  const notes = await withSteadyFlows(engine, stored, version).catch((error: unknown) => ({
     ...stored,
     unknown: `whether messages flow as before: ${reasonOf(error)}`,
   }));
@@ -64,7 +70,7 @@ function reasonOf(error: unknown): string {
   return error.message;
 }
 
-async function withSteadyFlows(engine: Engine, stored: FlowNotes): Promise<FlowNotes> {
+async function withSteadyFlows(engine: Engine, stored: FlowNotes, version: string | undefined): Promise<FlowNotes> {
   const { clock, cluster, plan } = engine;
   if ((await readClusterFlow(cluster.api, { seconds: 120, step: 5 })).count === 0) return stored;
   const interval = await readStatisticsInterval(cluster.api);
@@ -73,8 +79,9 @@ async function withSteadyFlows(engine: Engine, stored: FlowNotes): Promise<FlowN
   const known = new Set(stored.flows.filter(isWatched).map(keyOf));
   const steady = steadyFlows(history).filter((flow) => !known.has(keyOf(flow)));
   if (steady.length === 0) return stored;
-  const isUpgrade = (plan.options.target ?? plan.options.partOf) !== undefined;
-  const plugins = isUpgrade ? await listPluginClients(cluster.api, history) : [];
+  const changesBroker = (version ?? plan.options.partOf ?? plan.options.hookSwitch) !== undefined;
+  const losesStomp = version !== undefined && !hasFeature(version, 'channels_of_stomp');
+  const plugins = changesBroker ? await listPluginClients(cluster.api, history, losesStomp) : [];
   const uncounted = steady.filter((flow) => mayBelongTo(plugins, flow));
   const { notes, now } = await follow(engine, { ...stored, interval }, steady.length);
   const lag = lagOf(interval);
@@ -84,7 +91,7 @@ async function withSteadyFlows(engine: Engine, stored: FlowNotes): Promise<FlowN
     .map((flow) => ({ ...followFlow({ ...flow, lastAt: 0 }, now, lag), silentMs: 0 }))
     .filter((flow) => isMoving(flow, now, lag) && flow.lastAt > stored.stoppedAt + lag);
   const vhosts = joinNames([...new Set(uncounted.map(({ vhost }) => vhost))]);
-  const unknown = `some flows of messages in ${vhosts}, because later versions do not count those of MQTT and AMQP 1.0`;
+  const unknown = `some flows of messages in ${vhosts}, because later versions do not count those of ${losesStomp ? 'STOMP, ' : ''}MQTT and AMQP 1.0`;
   return { ...notes, flows: [...notes.flows, ...added], ...(uncounted.length > 0 && { unknown }) };
 }
 

@@ -226,6 +226,15 @@ it.each([
   ]);
 });
 
+it.each([
+  ['4.3.6', 75],
+  ['4.4.1', 0],
+])('a STOMP client that shows no messages on %s ends the run with %i', async (target, code) => {
+  const scene = open({ options: { target } });
+  scene.broker.protocol = 'STOMP 1.2';
+  expect(await scene.use('run', { meanwhile: { stop: scene.silence(both) } })).toMatchObject({ code });
+});
+
 it('lets go of a publisher that exits between two nodes, with the samples of its channel', async () => {
   const scene = open({ options: { canary: 1 } });
   expect(await scene.use('run')).toMatchObject({ code: 75 });
