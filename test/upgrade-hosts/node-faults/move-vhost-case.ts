@@ -93,7 +93,9 @@ export class MoveCase {
       await side.ask('PUT', `vhost-limits/${vhost}/max-connections`, { value: limit['max-connections'] });
     await green.ask('PUT', 'users/billing', { password: green.lab.password, tags: '' });
     await green.ask('PUT', `permissions/${vhost}/billing`, { configure: '.*', write: '.*', read: '.*' });
-    await this.#billing.through(green.lab.hosts[1] ?? green.witness, async (channel) => {
+    const home = green.lab.hosts[1] ?? green.witness;
+    await until('billing to connect', () => this.#billing.through(home, async () => true));
+    await this.#billing.through(home, async (channel) => {
       await channel.assertQueue('ledger');
       await channel.bindQueue('ledger', 'amq.direct', 'ledger');
       await this.#billing.publish(channel, 'ledger', 100);
@@ -148,8 +150,6 @@ export class MoveCase {
       assert(tries < 3, `the printed commands do not end the run: ${said.lastWords}`);
       said = await terminal.type(next(said, 60));
     }
-    if (row.fault === 'restart')
-      assert.match(readFileSync(terminal.transcript, 'utf8'), /lack messages.*invoices.*abort first/s);
     return said;
   }
 
@@ -182,6 +182,9 @@ export class MoveCase {
       const counts = `${clients.owed.size} confirmed, ${missing.length} missing, ${twice} twice`;
       terminal.note(counts);
       assert(missing.length === 0, `${counts}; from ${missing[0]} to ${missing.at(-1)}`);
+      // The numbers begin with the backlogs of both queues.
+      if (Array.from({ length: 2 * blue.backlog }).some((_, number) => !distinct.has(number)))
+        assert.match(readFileSync(terminal.transcript, 'utf8'), /lack messages.*invoices.*abort first/s);
       assert(twice === 0 || /twice|duplicate/.test(lastWords), `${counts}, but the last words admit no duplicate`);
       const admitted = Number(/Up to (\d+) message/.exec(lastWords)?.[1] ?? twice);
       assert(twice <= admitted, `${counts}, but the last words admit only ${admitted}`);
