@@ -81,7 +81,9 @@ export class Side extends StateWork implements VhostRun {
 
   /** Replaces or deletes the record of the virtual host. Throws Locked, and CheckFailed if this is the other cluster. */
   async store(record: MoveRecord | undefined): Promise<void> {
-    const [others] = await Promise.all([this.verify(), this.engine.lock.check()]);
+    const verified = this.verify();
+    // The other cluster lacks this lock too, and `verify` names that cause.
+    const [others] = await Promise.all([verified, this.engine.lock.check().finally(() => verified)]);
     await writeRecords(this.api, record === undefined ? others : [...others, record]);
   }
 
