@@ -50,6 +50,7 @@ export const sweepFiles = [
   'hosts/compose-file.test.ts',
   'hosts/definition-slips/',
   'hosts/delete-vhost.test.ts',
+  'hosts/describe/',
   'hosts/doctor-faults.test.ts',
   'hosts/drain-clients.test.ts',
   'hosts/drop-in.test.ts',
