@@ -26,7 +26,10 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
     offline: flag('edit the database of the target node while it is also stopped'),
     ...ifExists('node'),
   };
-  static override examples = ['rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3'];
+  static override examples = [
+    'rabbitctl forget_cluster_node rabbit@mq3 --dry-run',
+    'rabbitctl -n rabbit@mq1 forget_cluster_node rabbit@mq3',
+  ];
 
   override async run(): Promise<Result> {
     const { args, flags, settings, cluster, interactive, note } = this.context;
