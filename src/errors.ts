@@ -2,7 +2,7 @@
 export interface Acceptance {
   /** The option `--allow-…` that covers all findings of this kind, without that prefix. */
   readonly override: string;
-  /** What `resume --accept` accepts: one sentence for each object that the error names, without counts or times. */
+  /** What `resume --accept` accepts: one sentence for each object that the error names, without counts or times. Empty if only `abort` can go on. */
   readonly findings: readonly string[];
   /** `To lose them and their messages`. Absent if the hint has the command. */
   readonly lead?: string;

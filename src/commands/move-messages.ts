@@ -48,6 +48,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     limit: parsedOption('move at most this many messages from the head of the queue', parsePositiveInteger),
     progress: rollingFlags.progress,
     'state-timeout': { ...rollingFlags['state-timeout'], description: 'seconds without progress: move=600' },
+    accept: rollingFlags.accept,
     'take-over': rollingFlags['take-over'],
     'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
     ...overrideFlags(moveMessagesSpec),

@@ -74,8 +74,10 @@ export function unreportedFeatures(version: string): readonly string[] {
 
 /** Returns the features that end a boot if they are denied while in use. Removed features are not checked. */
 export function featuresCheckedAtBoot(version: string): readonly string[] {
-  if (!hasFeature(version, 'deprecated_features')) return [];
-  return hasFeature(version, 'mirrored_queues') ? ['classic_queue_mirroring'] : ['transient_nonexcl_queues'];
+  if (isAtLeast(version, '4.0.4')) return ['transient_nonexcl_queues'];
+  return hasFeature(version, 'deprecated_features') && hasFeature(version, 'mirrored_queues')
+    ? ['classic_queue_mirroring']
+    : [];
 }
 
 /** Inclusive; `27` means every 27.x. */

@@ -28,6 +28,11 @@ const sameArgument = ['password_hash'];
 /** The inventory lists the columns of these commands, but names no argument for them. */
 const columnsUnnamed = ['list_vhosts'];
 
+it('every command that can resume a run has --accept, which its pauses print', () => {
+  const lacking = commands.filter(({ definition: { flags = {} } }) => 'take-over' in flags && !('accept' in flags));
+  expect(lacking.map(({ name }) => name)).toEqual([]);
+});
+
 describe.each(commands.filter(({ definition }) => definition.tool !== undefined))('$name', (ours) => {
   const known = inventory.find(
     ({ name, tools }) => name === ours.name.split(' ').at(-1) && tools.includes(ours.definition.tool ?? ''),

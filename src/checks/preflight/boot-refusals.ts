@@ -8,6 +8,7 @@ import { listQueueRecords } from '../../api/queues.js';
 import { listOf } from '../../definitions/document.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { permitKey, permitOf, type Setting, settingsOf } from '../../versions/config-settings.js';
+import { hasKhepri } from '../../versions/khepri.js';
 import { featuresCheckedAtBoot, isDenied } from '../../versions/version-requirements.js';
 import type { NamedNode } from '../facts/node-queries.js';
 import { joinNames, queueName, queueNames } from '../finding.js';
@@ -23,7 +24,14 @@ export const bootRefusals: Check = async (survey, options) => {
     files === undefined ? [] : [{ name, node: member.node, settings: settingsOf(files) }],
   );
   const found = await findBootRefusals(via.member.node.api, nodes, running, targetVersion(survey, options));
-  return toVerdicts('boot-refusals', found, '');
+  // Mnesia keeps transient queues only in memory, so they end when no node runs.
+  const endsQueues = !hasKhepri(survey) && (survey.members.length === 1 || options.kind === 'upgrade-all-at-once');
+  const isVoid = ({ objects }: RunFinding) => endsQueues && objects?.[0]?.name === 'transient_nonexcl_queues';
+  return toVerdicts(
+    'boot-refusals',
+    found.filter((one) => !isVoid(one)),
+    '',
+  );
 };
 
 interface ConfiguredNode extends NamedNode {
@@ -75,7 +83,12 @@ function deniedInUse(node: string, feature: string, use: string): RunFinding {
     use,
     `Replace or delete them first, or set ${permitKey(feature)} = true in the settings of this node.`,
   );
-  return { ...blocker(problem, '\n', advice), node, override: 'deprecated-features' };
+  return {
+    ...blocker(problem, '\n', advice),
+    node,
+    objects: [{ kind: 'deprecated_feature', name: feature }],
+    override: 'deprecated-features',
+  };
 }
 
 /** The import at boot counts the queues that the cluster lacks against max-queues, and ends the boot if they exceed it. */

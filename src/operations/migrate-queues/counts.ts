@@ -1,14 +1,14 @@
 // Compares the counts before and after a move, and checks that a queue has room for the messages.
 
 import type { Queue } from '../../api/queues.js';
-import { joinNames } from '../../checks/finding.js';
+import { joinNames, queueName } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.js';
 import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.js';
-import { isAccepted, wasNamed } from '../../runs/engine/consent.js';
+import { isAccepted, isLifted, wasNamed } from '../../runs/engine/consent.js';
 import type { Difference } from '../../runs/vhosts/compare-counts.js';
 import { commandToType } from '../../text/advice.js';
 import { haveExpired } from './expiries.js';
@@ -85,16 +85,19 @@ export async function findShortfall(run: MigrationRun, differences: readonly Dif
 }
 
 /** Throws CheckFailed. `--allow-shortfall` accepts only what an earlier pause has named. */
-export async function refuseShortfall(run: MigrationRun, found: Shortfall, problem: string, hint: string) {
-  const short = found.filter(({ name }) => !mayDropExcess(run, name));
-  if (short.length === 0) return;
+export async function refuseShortfall(
+  run: MigrationRun,
+  short: Shortfall,
+  problem: string,
+  hint: string,
+  finding = problem,
+) {
+  if (short.length === 0 || allowsLoss(run)) return;
   const { shortfall, done } = run.record;
   const replaced = done.includes('replace');
   const named = new Set(shortfall?.replaced === replaced ? shortfall.queues : []);
   const added = short.map(({ name }) => name).filter((name) => !named.has(name));
-  const findings = short.map(
-    ({ name }) => `queue ${joinNames([name])} lacks messages ${replaced ? 'after' : 'before'} its replacement`,
-  );
+  const findings = short.map(({ name }) => `queue ${joinNames([name])}: ${finding}`);
   if (added.length === 0 && isAccepted(run.engine, { override: 'shortfall', findings })) return;
   await run.save({ shortfall: { replaced, queues: [...named, ...added] } });
   throw new CheckFailed(`${problem}: ${joinNames(short.map(({ text }) => text))}`, {
@@ -120,7 +123,7 @@ export const missingText = (missing: number): string =>
 
 /** Throws CheckFailed if a queue would drop or refuse messages. */
 export function checkRoom(run: MigrationRun, name: string, needed: number, limit: number, unit = 'message'): void {
-  if (needed <= limit) return;
+  if (needed <= limit || mayDropExcess(run, name)) return;
   refuseUnlessAllowed(
     run,
     `queue ${name} would hold ${counted(needed, unit)}, and its limit is ${limit}`,
@@ -134,7 +137,11 @@ export const allowsLoss = ({ engine }: MigrationRun): boolean => acceptsLoss(eng
 export const excessFinding = (name: string): string => `queue ${joinNames([name])} drops what exceeds its length limit`;
 
 export const mayDropExcess = (run: MigrationRun, name: string): boolean =>
-  allowsLoss(run) || wasNamed(run.engine.plan.accepted, excessFinding(name));
+  allowsLoss(run) || wasNamed(run.engine.plan.accepted, excessFinding(name)) || isLossLifted(run, name);
+
+/** With --via, the operator may have accepted the plan's blocker for this queue. */
+const isLossLifted = ({ engine, record }: MigrationRun, name: string): boolean =>
+  isLifted(engine, 'message-loss', `queue ${queueName(record.vhost, name)}`);
 
 export function refuseUnlessAllowed(run: MigrationRun, message: string, explanation: string, finding: string): void {
   if (allowsLoss(run) || wasNamed(run.engine.plan.accepted, finding)) return;

@@ -191,7 +191,13 @@ async function checkHeld(run: MigrationRun): Promise<void> {
   const { held, queues, missing = 0 } = run.record;
   const short = (await compareHeld(run, held, inHolding)).filter((one) => one.missing > 0);
   if (short.length === 0) return;
-  await refuseShortfall(run, await findShortfall(run, short), fewerHeld, lossCauses);
+  await refuseShortfall(
+    run,
+    await findShortfall(run, short),
+    fewerHeld,
+    lossCauses,
+    'its holding queue has lost messages',
+  );
   const lost = new Map(short.map((one) => [one.name, one.missing]));
   await run.save({
     held: queues.map(({ name }, index) => recorded(run, held, index) - (lost.get(name) ?? 0)),

@@ -4,7 +4,7 @@ import { type Binding, listExchangeNames } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
 import { readRoutes } from '../../queues/rules/routes.js';
-import { isAccepted } from '../../runs/engine/consent.js';
+import { isAccepted, isLifted } from '../../runs/engine/consent.js';
 import { addBinding, bindAgain } from '../../runs/vhosts/bindings.js';
 import { type Ring, readRings } from '../../runs/vhosts/hash-rings.js';
 import { isSilent, type MigrationRun } from './migration-run.js';
@@ -59,6 +59,7 @@ const orderOf = (ring: Ring): string =>
 function keysMove(run: MigrationRun, problem: string): void {
   const hint = 'That needs the node tool, and all bound queues running.';
   const accept = { override: 'moved-keys', findings: [problem], lead: 'To accept the moved keys' };
-  if (run.record.aborting || run.isReopening || isAccepted(run.engine, accept)) run.warn(problem);
+  if (run.record.aborting || run.isReopening || isAccepted(run.engine, accept) || isLifted(run.engine, 'moved-keys'))
+    run.warn(problem);
   else throw new CheckFailed(problem, { hint, accept });
 }

@@ -38,11 +38,14 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
     listPolicies(api, vhost, 'operator-policies'),
   ]);
   const policies = all.filter((policy) => !isTemporary(policy)).map(withDefaults);
-  const queues = names.flatMap<Queue>((name) => (mayDropExcess(run, name) ? [] : (present.get(name) ?? [])));
   // The other queues of such a policy get a new one before it is deleted.
   const released = names.filter((name) => mayDropExcess(run, name));
   const outdated = all.flatMap(({ name = '', pattern = '' }) =>
     name.startsWith(prefix) && released.some((queue) => patternMatches(pattern, queue)) ? name : [],
+  );
+  const sharing = [...present].flatMap(([name, { policy }]) => (outdated.includes(policy ?? '') ? name : []));
+  const queues = [...new Set([...names, ...sharing])].flatMap<Queue>((name) =>
+    mayDropExcess(run, name) ? [] : (present.get(name) ?? []),
   );
   const overflowOf = (queue: Queue) =>
     overflowInMove(

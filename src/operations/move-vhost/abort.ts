@@ -72,7 +72,7 @@ async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: b
       `The move had almost finished, and after a partition of ${from} its record can be outdated. Repeat the abort when ${to} answers.`,
       {
         override: 'lost-changes',
-        findings: [`${to} is silent`],
+        findings: [],
         lead: `If you are certain that ${to} has not opened, open ${from} now`,
       },
     );
@@ -113,7 +113,7 @@ export async function abortMove(source: Side, openCluster: OpenCluster, isCurren
           error.hint,
           `The run is still open. Mend the cause, and then: ${source.engine.commands().abort}`,
         ),
-        accept: { override: 'unreached-node', findings: [`${to} is given up`], lead },
+        accept: { override: 'unreached-node', findings: [], lead },
         cause: error,
       });
     await source.disconnect();

@@ -160,17 +160,15 @@ async function demandPromisedTypes({ api }: Engine['cluster'], plan: Plan): Prom
   const promised = way?.steps.flatMap((step) => (step.state === 'migrate' && step.setsQuorum ? step.vhost : [])) ?? [];
   if (promised.length === 0 || options.overrides.includes('refused-clients')) return;
   const finding = (name = '') => `the default queue type of ${joinNames([name])} has not become quorum`;
-  const isBroken = (vhost: Vhost) =>
-    promised.includes(vhost.name ?? '') &&
-    defaultQueueTypeOf(vhost) !== 'quorum' &&
-    !wasNamed(plan.accepted, finding(vhost.name));
-  const { name } = (await listVhosts(api)).find(isBroken) ?? {};
-  if (name === undefined) return;
-  throw new CheckFailed(`${finding(name)}, as the plan promised`, {
+  const isBroken = (vhost: Vhost) => promised.includes(vhost.name ?? '') && defaultQueueTypeOf(vhost) !== 'quorum';
+  const broken = (await listVhosts(api)).filter(isBroken).map(({ name = '' }) => name);
+  const [name] = broken;
+  if (name === undefined || broken.every((one) => wasNamed(plan.accepted, finding(one)))) return;
+  throw new CheckFailed(`the default queue type of ${joinNames(broken)} has not become quorum, as the plan promised`, {
     hint: `Start the consumers of its expiring queues, then resume. If it has no durable classic queue: ${setDefaultQueueType(name, 'quorum')}`,
     accept: {
       override: 'refused-clients',
-      findings: [finding(name)],
+      findings: broken.map(finding),
       lead: 'To go on, although queues that are declared afterwards get no replicas',
     },
   });

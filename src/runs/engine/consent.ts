@@ -1,7 +1,9 @@
 // What the operator has agreed to. An option `--allow-…` covers every finding of its kind, and `resume --accept` only
 // the findings that the last pause named.
 
+import { queueName } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { Override } from '../../cluster/runs/run-options.js';
 import type { Acceptance } from '../../errors.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
 import type { RunEvent } from '../records/event.js';
@@ -29,24 +31,38 @@ export function wasNamed(accepted: Plan['accepted'], finding: string): boolean {
 
 const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
 
-/** Returns what the last pause offered to accept, if anything. */
+/** Returns what the last pause offered to accept. The offer ends when the run goes on. */
 export function lastOffer(events: readonly RunEvent[]): Consent | undefined {
-  const last = events.findLast(({ event }) => event === 'ended');
+  const last = events.findLast(({ event }) => event === 'ended' || event === 'started');
   return last?.event === 'ended' ? last.accept : undefined;
 }
-
-/** A blocker's text changes with the objects that it names. */
-export const findingOf = ({ node, problem }: Verdict): string => (node ? `${node}: ${problem}` : problem);
-
-const isLiftable = ({ level, override }: Verdict): boolean => level === 'blocker' && override !== undefined;
-
-/** Turns a blocker that `resume --accept` has accepted into a warning. */
-export const liftAccepted = (accepted: Plan['accepted'], verdict: Verdict): Verdict =>
-  isLiftable(verdict) && wasNamed(accepted, findingOf(verdict)) ? { ...verdict, level: 'warning' } : verdict;
 
 /** Returns the consent to the blockers that have an override, or undefined if none has one. */
 export function consentTo(verdicts: readonly Verdict[]): Consent | undefined {
   const liftable = verdicts.filter(isLiftable);
   const override = liftable[0]?.override;
-  return override && { override, findings: liftable.map(findingOf) };
+  return override && { override, findings: [...new Set(liftable.flatMap(findingsOf))] };
+}
+
+/** Turns a blocker that `resume --accept` has accepted into a warning. */
+export const liftAccepted = (accepted: Plan['accepted'], verdict: Verdict): Verdict =>
+  isLiftable(verdict) && findingsOf(verdict).every((finding) => wasNamed(accepted, finding))
+    ? { ...verdict, level: 'warning' }
+    : verdict;
+
+/** True if the option was given, or a blocker of its kind was accepted for this queue, node or virtual host; or for any. */
+export function isLifted({ plan }: HasPlan, override: Override, subject?: string): boolean {
+  if (plan.options.overrides.includes(override)) return true;
+  if (subject !== undefined && wasNamed(plan.accepted, `${override} for ${subject}`)) return true;
+  const start = `${override} for ${subject === undefined ? '' : `${subject}: `}`;
+  return plan.accepted?.some((finding) => finding.startsWith(start)) === true;
+}
+
+const isLiftable = ({ level, override }: Verdict): boolean => level === 'blocker' && override !== undefined;
+
+/** Measured numbers change between two attempts, so they are no part of a finding. */
+function findingsOf({ override, objects = [], node, vhost, problem }: Verdict): readonly string[] {
+  if (objects.length > 0) return objects.map((one) => `${override} for ${one.kind} ${queueName(one.vhost, one.name)}`);
+  const text = problem.replace(/(?<![\w@.-])\d+(?:[.,]\d+)?(?![\w.@-])/g, '…');
+  return [`${override} for ${node ?? vhost ?? 'the cluster'}: ${text}`];
 }

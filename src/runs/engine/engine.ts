@@ -83,7 +83,10 @@ export const allowsUnreachedNode = ({ plan }: Engine): boolean => plan.options.o
 /** Returns the error's hint, followed by the command that accepts the error, if one does. An abort ends the run, so it takes the override. */
 export function hintWithCommand(engine: Engine, { hint, accept }: CliError, action: 'resume' | 'abort'): string {
   if (!accept?.lead) return hint ?? '';
-  const command = action === 'resume' ? engine.commands('accept').resume : engine.commands([accept.override]).abort;
+  const command =
+    action === 'resume' && accept.findings.length > 0
+      ? engine.commands('accept').resume
+      : engine.commands([accept.override]).abort;
   return [hint, `${accept.lead}: ${command}`].filter(Boolean).join('\n');
 }
 

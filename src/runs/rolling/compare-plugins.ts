@@ -18,7 +18,7 @@ export const comparePlugins: Step = {
     if (loss === 'none') return;
     if (loss === 'not in the plan')
       return context.warn('its plugins and listeners were not compared: the plan does not have those from before');
-    const consent = { override: 'lost-plugins', findings: [loss.message] };
+    const consent = { override: 'lost-plugins', findings: [loss.finding ?? loss.message] };
     if (!isAccepted(engine, consent)) {
       const accept = { ...consent, lead: 'To accept that for this node' };
       throw new CheckFailed(loss.message, { node: member.name, hint: loss.hint ?? '', accept });
@@ -27,7 +27,10 @@ export const comparePlugins: Step = {
   },
 };
 
-type Loss = 'none' | 'not in the plan' | { readonly message: string; readonly hint: string | undefined };
+type Loss =
+  | 'none'
+  | 'not in the plan'
+  | { readonly message: string; readonly finding?: string; readonly hint: string | undefined };
 
 /** Repeats a failed query. If it keeps failing, that counts as a loss. */
 async function awaitLoss(context: NodeContext): Promise<Loss> {
@@ -40,7 +43,8 @@ async function awaitLoss(context: NodeContext): Promise<Loss> {
     return loss;
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
-    return { message: `its plugins and listeners are unknown: ${error.message}`, hint: error.hint };
+    const finding = `the plugins and listeners of ${context.member.name} are unknown`;
+    return { finding, message: `its plugins and listeners are unknown: ${error.message}`, hint: error.hint };
   }
 }
 

@@ -171,6 +171,8 @@ async function pauseRun(engine: Engine, error: unknown): Promise<RunResult> {
     error,
     ...(error.node !== undefined && { node: error.node }),
     ...(hint !== '' && { hint }),
-    ...(error.accept && { accept: { override: error.accept.override, findings: error.accept.findings } }),
+    ...(error.accept?.findings.length && {
+      accept: { override: error.accept.override, findings: error.accept.findings },
+    }),
   };
 }

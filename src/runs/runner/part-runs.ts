@@ -11,7 +11,7 @@ import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { Defect } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { lines } from '../../text/advice.js';
-import { consentTo, findingOf, lastOffer, liftAccepted, wasNamed } from '../engine/consent.js';
+import { consentTo, liftAccepted } from '../engine/consent.js';
 import { type Engine, Paused, type RunConsole } from '../engine/engine.js';
 import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
@@ -51,7 +51,7 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
     const ofLinks = await checkEndedLinks(cluster, spec, runNodes, found.plan);
     return { ...found, verdicts: [...found.verdicts, ...ofLinks, ...(part.compare?.(found.plan) ?? [])].map(lift) };
   });
-  const plan = accepted?.length ? withConsent(checked, accepted) : checked.plan;
+  const plan = accepted?.length ? { ...checked.plan, accepted } : checked.plan;
   const { tryPlan } = spec.procedure;
   const tries = tryPlan !== undefined && !checked.verdicts.some(isBlocker);
   const tried = tries ? await whole.withConsole((console) => tryPlan(console, runNodes, plan)) : [];
@@ -59,7 +59,9 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
   const blockers = blockersIn(verdicts).length;
   if (blockers > 0) {
     for (const verdict of verdicts.filter(isBlocker)) whole.emit(verdictEvent(verdict));
-    const accept = consentTo(verdicts);
+    // This step has no journal yet, so the offer repeats what was accepted for it before.
+    const consent = consentTo(verdicts);
+    const accept = consent && { ...consent, findings: [...new Set([...(accepted ?? []), ...consent.findings])] };
     const hint = lines(
       'This step has changed nothing. Remove the blockers above and resume, which repeats the checks.',
       accept && `To accept the blockers that have an override, for this step only: ${whole.commands('accept').resume}`,
@@ -75,21 +77,6 @@ export async function startPart(whole: Engine, part: NewPart): Promise<RunResult
       console.print(`\n${planText(spec, plan, console.screen.warnings?.add(verdicts) ?? verdicts)}\n`);
     return runPlan({ ...console, cluster }, spec, newRunId(console.clock.now()), runNodes, { plan, verdicts });
   });
-}
-
-/** The steps cannot work around too few replicas or a small disk unless they have the override. */
-function withConsent({ plan, verdicts }: PlanResult, accepted: readonly string[]): Plan {
-  const needed = verdicts.flatMap((verdict) =>
-    (verdict.override === 'unavailable-queues' || verdict.override === 'small-disk') &&
-    wasNamed(accepted, findingOf(verdict))
-      ? verdict.override
-      : [],
-  );
-  return {
-    ...plan,
-    accepted,
-    options: { ...plan.options, overrides: [...new Set([...plan.options.overrides, ...needed])] },
-  };
 }
 
 function partSpec(whole: OperationSpec, kind: RunKind): OperationSpec {
@@ -146,11 +133,15 @@ export async function planPartAbort(whole: Engine, held: LockRecord, cluster: Cl
 
 /** The process has the lock of the whole, so it may take over the part, unless another process is working on that. */
 async function findPart({ plan, spec, run }: Engine, console: RunConsole, held: LockRecord) {
-  const ofWhole = lastOffer(recordedRuns(console.stateDirectory).find((one) => one.run === run)?.events ?? []);
+  const events = recordedRuns(console.stateDirectory).find((one) => one.run === run)?.events ?? [];
+  const given = events.findLast((event) => event.event === 'override' && event.findings !== undefined);
   const { timeouts, overrides } = plan.options;
   const changed: ChangedOptions = {
     timeouts,
-    consent: plan.accepted?.length ? ofWhole : undefined,
+    consent:
+      given?.event === 'override' && plan.accepted?.length
+        ? { override: given.override, findings: plan.accepted }
+        : undefined,
     overrides: overrides.filter((one) => !plan.way?.overrides.includes(one)),
   };
   return { ...(await findResumableRun(console, partSpec(spec, held.kind), true, changed)), changed };

@@ -7,6 +7,7 @@ import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import type { Output } from '../../ssh/host.js';
 import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import { seriesOf } from '../../versions/capabilities.js';
+import { isLifted } from '../engine/consent.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
 
@@ -48,7 +49,7 @@ export async function prepareDataCopy(context: NodeContext): Promise<void> {
  */
 export async function createDataCopy(context: NodeContext): Promise<void> {
   const { plan, engine } = context;
-  const limit = engine.plan.options.overrides.includes('small-disk') ? 0 : (plan.diskFreeLimit ?? 0);
+  const limit = isLifted(engine, 'small-disk', plan.name) ? 0 : (plan.diskFreeLimit ?? 0);
   const { code, stderr } = await runCopyScript(context, keepScript, context.timeout, String(Math.ceil(limit / 1024)));
   if (code === 0) return;
   throw new CheckFailed(`the data of ${context.member.name} cannot be copied for a rollback`, {

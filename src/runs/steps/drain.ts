@@ -7,6 +7,7 @@ import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown, TimedOut, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { isLifted } from '../engine/consent.js';
 import { Paused } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
@@ -136,7 +137,7 @@ function usersOf(connections: readonly { readonly user?: string }[]): string {
 async function checkLeadersMoved(peer: Member, { member, engine }: NodeContext): Promise<PollAnswer> {
   const queues = await listQueueRecords(peer.node.api, undefined, ['type', 'node', 'leader', 'members']);
   // The drain stops the node's replicas, and one of two replicas cannot elect itself.
-  const mayBeUnavailable = engine.plan.options.overrides.includes('unavailable-queues');
+  const mayBeUnavailable = isLifted(engine, 'unavailable-queues');
   const fewest = mayBeUnavailable ? 3 : 2;
   // Before 3.13, a queue whose leader has stopped names none until the election ends.
   const isLed = (by: string | undefined) => by === member.name || (by === '' && !mayBeUnavailable);

@@ -5,6 +5,7 @@ import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../c
 import type { Member } from '../../cluster/runs/member.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { isLifted } from '../engine/consent.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { Remaining } from '../engine/wait-until.js';
@@ -28,10 +29,13 @@ export function awaitQuorumSafe(context: NodeContext): Promise<void> {
  */
 async function blockingQueues(context: NodeContext, member: Member): Promise<readonly CriticalQueue[]> {
   const critical = await quorumCritical(member);
-  if (critical.length === 0 || !context.engine.plan.options.overrides.includes('unavailable-queues')) return critical;
+  if (critical.length === 0 || !isLifted(context.engine, 'unavailable-queues')) return critical;
   const names = context.engine.members.map(({ name }) => name);
   const accepted = new Set(await findUnderReplicated(critical, member, names));
-  return critical.filter((queue) => !accepted.has(queue));
+  // The stream coordinator and the metadata store have no virtual host.
+  const isNamed = ({ vhost, name }: CriticalQueue) =>
+    vhost === '' || isLifted(context.engine, 'unavailable-queues', `queue ${queueName(vhost, name)}`);
+  return critical.filter((queue) => !(accepted.has(queue) && isNamed(queue)));
 }
 
 function describeCritical(queues: readonly CriticalQueue[]): true | Remaining {

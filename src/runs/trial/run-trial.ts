@@ -119,7 +119,9 @@ export async function checkConfig({ node, flags, signal, outputFormat, note }: C
   }).catch(explainInterruption);
   const ofCluster = boots === true ? await refusalsOfCluster(node) : [];
   const isRefused = ofCluster.some(({ level }) => level === 'blocker');
-  const findings = isRefused ? ofCluster : [...ofTrial, ...ofCluster];
+  const findings = isRefused
+    ? [...ofCluster, ...ofTrial.filter(({ level }) => level !== 'ok')]
+    : [...ofTrial, ...ofCluster];
   const messages = findings.map(messageOf);
   // A broker may boot and then stop.
   const fails = findings.some(({ level }) => level === 'blocker');
