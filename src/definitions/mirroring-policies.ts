@@ -19,6 +19,7 @@ import { commandToType } from '../text/advice.js';
 import { joinFirst } from '../text/first-few.js';
 import { hasFeature, lastWithMirrors } from '../versions/capabilities.js';
 import { hasKeys, withoutKeys } from './document.js';
+import { refuseDeletions } from './policy-losses.js';
 
 /** A policy with ha-mode, and what depends on it. */
 export interface MirroringPolicy {
@@ -229,16 +230,23 @@ export const gainWarnings = (found: readonly MirroringPolicy[]): readonly string
         `If only its ha-* keys are removed, the ${policyName(one)} can apply ${printJson(withoutKeys(one.policy.definition, /^ha-/))} to these quorum queues or streams, and a new limit deletes messages: ${joinFirst(one.gaining, 10)}`,
     );
 
-/** Does what the commands of `commandsFor` do. Throws API errors. */
-export async function endMirroring(
-  api: ManagementApi,
-  { kind, vhost, policy, replacements }: MirroringPolicy,
-): Promise<void> {
+/** Does what the commands of `commandsFor` do. Throws API errors, and CheckFailed if that would delete messages. */
+export async function endMirroring(api: ManagementApi, found: MirroringPolicy, version: string): Promise<void> {
+  const { kind, vhost, policy, replacements } = found;
+  const stays = replacements.some(({ name }) => name === policy.name);
+  const writes = [
+    ...replacements
+      .toReversed()
+      .map((one) => ({ kind, vhost, name: one.name ?? '', policy: { ...one, priority: policy.priority } })),
+    ...(stays ? [] : [{ kind, vhost, name: policy.name }]),
+  ];
+  const hint = `Give these queues a policy with a higher priority, or accept the loss with these commands. Then resume.`;
+  await refuseDeletions(api, writes, version, [hint, ...commandsFor(found)].join('\n'));
   for (const replacement of replacements.toReversed()) {
     const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
     await putPolicy(api, vhost, name, { pattern, definition, priority: policy.priority, 'apply-to': applyTo }, kind);
   }
-  if (!replacements.some(({ name }) => name === policy.name)) await deletePolicy(api, vhost, policy.name, kind);
+  if (!stays) await deletePolicy(api, vhost, policy.name, kind);
 }
 
 /** The policy for exchanges comes first, so that they are never without their keys. */

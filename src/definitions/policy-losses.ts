@@ -6,7 +6,7 @@ import { listQueues, type Queue } from '../api/queues.js';
 import { asRecord, expectList } from '../api/shapes.js';
 import { listVhosts } from '../api/vhosts.js';
 import { mapSideBySide } from '../async/side-by-side.js';
-import { asUnknown, NotFound } from '../errors.js';
+import { asUnknown, CheckFailed, NotFound } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { patternMatches } from '../queues/policies.js';
@@ -75,6 +75,22 @@ export async function judgePolicyWrites(
     }
   });
   return { changed: judged.flatMap(({ changed }) => changed), losses: judged.flatMap(({ losses }) => losses) };
+}
+
+/**
+ * The last check of a run whose plan has chosen harmless policies. Throws CheckFailed with `hint` if they would delete
+ * present messages after all. A queue without a count passes, because the run may just have declared it.
+ */
+export async function refuseDeletions(
+  api: ManagementApi,
+  writes: readonly PolicyWrite[],
+  version: string,
+  hint: string,
+  concerns?: Parameters<typeof judgePolicyWrites>[3],
+): Promise<void> {
+  const { losses } = await judgePolicyWrites(api, writes, version, concerns);
+  const deletions = losses.filter(({ messages = 0 }) => messages > 0);
+  if (deletions.length > 0) throw new CheckFailed(lossLines('the new policies', deletions, 20).join('\n'), { hint });
 }
 
 const harmless: PolicyJudgement = { changed: [], losses: [] };

@@ -47,7 +47,6 @@ export const ruleCases: readonly Case[] = [
   ['permissions', { read: '*' }],
   ['parameters', { component: 'shovel' }],
   ['parameters', { component: 'vhost-limits', name: 'limits', value: { 'max-queues': '5' } }],
-  ['parameters', { component: 'vhost-limits', value: { 'max-connections': 5 } }],
   ['topic_permissions', { exchange: 'absent' }],
   ['bindings', { source: 'amq.headers', arguments: { 'x-match': 'some' } }],
   ['policies', { 'apply-to': 'streams' }],

@@ -17,7 +17,8 @@ export async function importedPolicyVerdicts(
     if (losses.length === 0) return [];
     const problem = lossLines('the imported policies', losses, 20).join('\n');
     const advice = 'Let consumers empty these queues first, or give them a policy with a higher priority.';
-    return [{ ...common, level: 'blocker', problem, separator: '\n', advice }];
+    const found = losses.map(({ vhost, queue }) => ({ kind: 'queue' as const, vhost, name: queue }));
+    return [{ ...common, level: 'blocker', problem, separator: '\n', advice, objects: found }];
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return [{ ...uncheckedBlocker(error), ...common }];

@@ -8,8 +8,7 @@ import { isFound } from '../../api/refusals.js';
 import { declareExchange, declareQueue, exchangeItems, hasVoidValue, listExchangeNames } from '../../api/topology.js';
 import { getVhost, putVhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
-import { judgePolicyWrites, lossLines, type PolicyWrite } from '../../definitions/policy-losses.js';
-import { CheckFailed } from '../../errors.js';
+import { type PolicyWrite, refuseDeletions } from '../../definitions/policy-losses.js';
 import { counted } from '../../format/prose.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.js';
@@ -102,7 +101,13 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
       writes.push({ kind, vhost: into, name: policy.name ?? '', policy: { ...policy, definition } });
     }
   }
-  await refuseLosses(run, writes, new Set(lasting.map(({ name }) => name)));
+  // The plan demands a new virtual host, but somebody may have filled it while the run was paused.
+  await refuseDeletions(
+    api,
+    writes,
+    run.version,
+    `Empty these queues, then resume. To end this run: ${run.command('abort')}`,
+  );
   for (const { policy, kind } of writes) await writePolicy(run, into, policy, kind);
   await run.wait(() =>
     compareWithPlan(
@@ -111,17 +116,6 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
       record.queues.filter(({ name }) => present.has(name)),
     ),
   );
-}
-
-/** The plan demands a new virtual host, but somebody may have filled it while the run was paused. */
-async function refuseLosses(run: MigrationRun, writes: readonly PolicyWrite[], copied: ReadonlySet<unknown>) {
-  const { losses } = await judgePolicyWrites(run.api, writes, run.version);
-  // A queue that the run has just declared may have no count yet.
-  const real = losses.filter(({ queue, messages }) => !copied.has(queue) || Number(messages) > 0);
-  if (real.length === 0) return;
-  throw new CheckFailed(lossLines('the copied policies', real, 20).join('\n'), {
-    hint: 'No policy was copied. Move the messages of these queues away and delete the queues, then resume.',
-  });
 }
 
 /** True for a mirroring policy that only converted queues had, and that means nothing to exchanges. */

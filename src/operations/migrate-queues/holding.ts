@@ -11,6 +11,7 @@ import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
 import { collectItems } from '../../async/items.js';
 import { joinNames } from '../../checks/finding.js';
+import { refuseDeletions } from '../../definitions/policy-losses.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
@@ -55,6 +56,11 @@ export async function prepare(run: MigrationRun): Promise<void> {
   await demandMembers(run);
   await liftQueueLimit(run);
   for (const kind of policyKinds) await putHoldingPolicy(run, kind);
+  const writes = copies.map((policy) => ({ kind: policy.kind, vhost, name: policy.name, policy }));
+  const own = new Set(queues.map(({ name }) => name));
+  const hint = `No queue was changed. End this run, and plan it again: ${run.command('abort')}`;
+  // The plan keeps the copies away from the other queues that it knows.
+  await refuseDeletions(api, writes, run.version, hint, ({ name }) => !own.has(name));
   for (const copy of copies) await writePolicy(run, vhost, copy, copy.kind);
   const distinct = new Map(replacedQueues(record).map((queue) => [printJson(queue.arguments), queue]));
   await run.each('trying the new arguments', [...distinct.values()], async ({ name, arguments: args }) => {

@@ -1,12 +1,15 @@
 import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
 import type { Member } from '../../cluster/runs/member.js';
+import type { DefinedObjects } from '../../definitions/defined-objects.js';
 import { importWithoutGrants } from '../../definitions/import.js';
 import { CheckFailed } from '../../errors.js';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
+import { findingOf, isAccepted } from '../../runs/engine/consent.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
 import { readingFile, writingFile } from '../../system/file-error.js';
 import type { RestorePart, RestorePlan } from './options.js';
@@ -72,6 +75,7 @@ function importStep(): Step<RestoreFacts> {
     perform: async ({ engine, timeout }) => {
       const { backupDir = '' } = engine.plan.options;
       const definitions = await readBackupDefinitions(backupDir, await readManifest(backupDir));
+      await demandHarmlessPolicies(engine, definitions.objects);
       const warn = (message: string) => engine.emit({ event: 'warning', message });
       const importOptions = {
         ...definitions,
@@ -82,6 +86,19 @@ function importStep(): Step<RestoreFacts> {
       await engine.stopwatch.waiting(() => importWithoutGrants(engine.cluster.api, importOptions));
     },
   };
+}
+
+/** The queues may have filled since the plan, above all before a resume. */
+async function demandHarmlessPolicies(engine: NodeContext['engine'], objects: DefinedObjects): Promise<void> {
+  const [blocker] = await importedPolicyVerdicts(engine.cluster, objects);
+  if (blocker === undefined) return;
+  const findings = blocker.objects?.map(({ vhost, name }) => `the restored policies limit queue ${name} in ${vhost}`);
+  const accept = {
+    override: 'message-loss',
+    findings: findings ?? [findingOf(blocker)],
+    lead: 'To import them anyway',
+  };
+  if (!isAccepted(engine, accept)) throw new CheckFailed(blocker.problem, { hint: blocker.advice, accept });
 }
 
 function restoreFilesStep(): Step<RestoreFacts> {

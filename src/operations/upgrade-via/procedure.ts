@@ -146,7 +146,7 @@ async function replacePolicies({ cluster, emit, plan }: Engine, step: PoliciesSt
     });
   }
   for (const policy of policies) {
-    await endMirroring(cluster.api, policy);
+    await endMirroring(cluster.api, policy, step.from);
     emit({
       event: 'note',
       message: `the ${policyName(policy)} was ${policy.replacements.length === 0 ? 'deleted' : 'replaced'}`,

@@ -35,6 +35,8 @@ const isObject = (value: unknown): boolean =>
 const isEmptyList = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
 /** The server reads these as Erlang atoms, which pass for a text in many places. */
 const isAtom = (value: unknown): boolean => value === undefined || value === null || typeof value === 'boolean';
+/** Older versions take any value for a name. */
+const passesAsName = (value: unknown, version: string) => isAtom(value) || isInRange(version, { until: '3.13.0' });
 const always = () => true;
 
 const object: ValueRule = { accepts: isObject, expected: 'an object' };
@@ -85,13 +87,19 @@ const fields: Readonly<Record<string, Readonly<Record<string, Field>>>> = {
   },
   parameters: {
     ...texts('vhost', 'component'),
-    name: { value: text, stores: (value, _, { component }) => isAtom(value) && component !== 'vhost-limits' },
+    name: {
+      value: text,
+      stores: (value, version, { component }) => passesAsName(value, version) && component !== 'vhost-limits',
+    },
   },
   global_parameters: { name: { value: text, stores: isAtom }, value: { stores: always } },
-  policies: { ...texts('vhost'), name: { value: text, stores: (value) => value !== undefined && isAtom(value) } },
+  policies: {
+    ...texts('vhost'),
+    name: { value: text, stores: (value, version) => value !== undefined && passesAsName(value, version) },
+  },
   exchanges: {
     ...texts('vhost'),
-    name: { value: text, stores: isAtom },
+    name: { value: text, stores: passesAsName },
     type: { value: text, stores: Array.isArray },
     // Mnesia refuses another value, and Khepri stores it.
     durable: {

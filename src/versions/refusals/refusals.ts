@@ -216,6 +216,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   },
   'header-match': {
     kinds: ['bindings'],
+    skipped: features.import_skips_dangling_bindings,
     find: (binding, { version }) => {
       const match = checks.argumentOf(binding, 'x-match');
       const isHeaders = binding.source_type === 'headers' || /^amq\.(headers|match)$/.test(String(binding.source));
