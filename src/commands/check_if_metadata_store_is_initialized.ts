@@ -22,6 +22,7 @@ export default class CheckIfMetadataStoreIsInitialized extends BaseCommand<typeo
     const { node, outputFormat, flags } = this.context;
     return runNodeCheck(node, path`health/checks/metadata-store/initialized`, {
       successMessage: `Metadata store on node ${node.name} has completed its initialization`,
+      failureMessage: () => `Metadata store on node ${node.name} reports to not yet have finished initialization`,
       json: outputFormat === 'json',
       silent: flags.silent,
     });

@@ -24,6 +24,7 @@ export default class CheckIfMetadataStoreIsInitializedWithData extends BaseComma
     const { node, outputFormat, flags } = this.context;
     return runNodeCheck(node, path`health/checks/metadata-store/initialized/with-data`, {
       successMessage: `Metadata store on node ${node.name} has completed its initialization`,
+      failureMessage: () => `Metadata store on node ${node.name} reports to not yet have finished initialization`,
       json: outputFormat === 'json',
       silent: flags.silent,
     });

@@ -22,6 +22,8 @@ export default class HasReachedTargetClusterSize extends BaseCommand<typeof HasR
     const { node, outputFormat, flags } = this.context;
     return runNodeCheck(node, path`health/checks/reached-target-cluster-size`, {
       successMessage: `Target cluster size has been reached on node ${node.name}`,
+      failureMessage: ({ online, target }) =>
+        `Target cluster size on node ${node.name} has not been reached${online === undefined ? '' : `: ${online} of ${target} nodes are online`}`,
       json: outputFormat === 'json',
       silent: flags.silent,
     });

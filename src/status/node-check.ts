@@ -11,6 +11,8 @@ import type { Alarm } from './cluster-status.js';
 interface CheckOutputOptions {
   /** The message on success. */
   readonly successMessage: string;
+  /** The node tool's message on failure, from the server's answer. */
+  readonly failureMessage: (answer: HealthCheckResponse['answer']) => string;
   readonly json: boolean;
   readonly silent: boolean;
 }
@@ -19,13 +21,15 @@ interface CheckOutputOptions {
 export async function runNodeCheck(
   node: Node,
   check: Path,
-  { successMessage: well, json, silent }: CheckOutputOptions,
+  { successMessage: well, failureMessage, json, silent }: CheckOutputOptions,
 ): Promise<Result> {
   const verdict = await healthCheckIfSupported(node.api, check);
   if (verdict === undefined) throw new NotOverHttp('this version of RabbitMQ has no such check over HTTP');
   if (!verdict.ok) {
     const { status: _, reason, ...details } = verdict.answer;
-    throw new CheckFailed(silent ? '' : String(reason), { node: node.name, details: { message: reason, ...details } });
+    const message = failureMessage(verdict.answer);
+    const facts = { node: node.name, hint: String(reason), details: { message, ...details } };
+    throw new CheckFailed(silent ? '' : message, facts);
   }
   if (json) return value({ result: 'ok' });
   return silent ? nothing : value(well);

@@ -73,7 +73,11 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     const { error } = await port('9', { 'GET overview': {}, 'GET health/checks/port-listener/9': ports });
     expect(error).toMatchObject({ exitCode: 69, message: expect.stringMatching(/: 1883, 5672$/) });
     const protocols = failed({ missing: 'mqtt', protocols: ['http', 'amqp'] });
-    const answers = { 'GET overview': {}, 'GET health/checks/protocol-listener/mqtt': protocols };
+    const answers = {
+      'GET whoami': { name: 'app', tags: ['management'] },
+      'GET overview': {},
+      'GET health/checks/protocol-listener/mqtt': protocols,
+    };
     const other = await runCommand(checkProtocolListener, { args: { protocol: 'mqtt' }, answers });
     expect(other.error).toMatchObject({ exitCode: 69, message: expect.stringMatching(/: amqp, http$/) });
   });
