@@ -49,6 +49,7 @@ export const sweepFiles = [
   'hosts/change-queue-',
   'hosts/compose-file.test.ts',
   'hosts/definition-slips/',
+  'hosts/connect.test.ts',
   'hosts/delete-vhost.test.ts',
   'hosts/describe/',
   'hosts/doctor-faults.test.ts',

@@ -150,7 +150,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
   /** Parses the command line and reads the settings. Opens no connection yet. */
   protected override async init(): Promise<void> {
     const [command, name, proc] = [this.#class, this.#name, this.#proc];
-    const input = await parseInput(command, name, this.argv);
+    let input = await parseInput(command, name, this.argv);
     this.#input = input;
     Object.assign(this, { args: input.args, flags: input.flags });
     if (input.flags.help) return;
@@ -161,7 +161,8 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     checkManyNodes(command, input.flags);
     this.validate();
     const { cluster, settings } = await connect(command, name, input, proc, terminal, this.withoutSettings());
-    Object.assign(this, { cluster, settings });
+    if (settings.vhost) input = (await import('./default-vhost.js')).withDefaultVhost(command, input, settings);
+    Object.assign(this, { cluster, settings, flags: input.flags });
     setAdviceRoute(adviceRoute(input.flags, settings));
     // With --all-nodes `run` is called for several nodes at once, so each call gets an instance of its own.
     const instance = (context: CommandInstance['context']): CommandInstance =>
@@ -204,7 +205,7 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     const { RabbitHelp } = await import('./help/help.js');
     const { stdout } = this.#proc;
     const all = this.#input?.flags.all === true;
-    stdout.write(new RabbitHelp(this.config, stdout).commandHelp(this.#name, this.#class, all));
+    stdout.write(new RabbitHelp(this.config, stdout).commandHelp(this.#name, this.#class, all, this.#proc.env));
     return 0;
   }
 }

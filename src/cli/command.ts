@@ -22,6 +22,8 @@ export interface CommandSpec {
   readonly needs: Needs;
   /** Its page in docs/. Without one, help links to RabbitMQ's guide for the section. */
   readonly guide?: string;
+  /** Its help also lists the variables and shows a config file. */
+  readonly explainsLogin?: boolean;
   /** May delete, stop or force something, so it is suggested for an unknown name only after a small typo. */
   readonly risky: boolean;
 

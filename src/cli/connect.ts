@@ -3,12 +3,13 @@ import type { Cluster } from '../cluster/cluster.js';
 import { openCluster } from '../cluster/open.js';
 import { isLocalhost, type LocalMachine, splitUrl, thisMachine } from '../config/addresses.js';
 import { emptyConfig, readConfig } from '../config/config-file.js';
-import { type Environment, readVariable, type SettingsFlags } from '../config/flags-and-env.js';
+import { type Environment, environmentLayer, readVariable, type SettingsFlags } from '../config/flags-and-env.js';
 import { findLocalBroker } from '../config/local-broker.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
 import { UsageError } from '../errors.js';
 import type { AdviceRoute } from '../text/advice.js';
 import type { CommandClass } from './command.js';
+import type { Trial } from './context.js';
 import type { GlobalFlags } from './flags/global.js';
 import { onlyReads } from './interruption.js';
 import { namedNodes, onManyNodes } from './many-nodes.js';
@@ -101,6 +102,33 @@ export async function connectOtherCluster(
   return (await connect(command, name, { ...input, flags }, proc, terminal)).cluster;
 }
 
+/** Opens an entry that is not saved yet, without the options and variables that a later command might lack. */
+export async function connectTrial(
+  {
+    input: { flags },
+    proc,
+    terminal,
+  }: { readonly input: ParsedInput; readonly proc: CliProcess; readonly terminal: Terminal },
+  { config, cluster, secrets, sshMayPrompt }: Trial,
+): Promise<Cluster> {
+  const env = Object.fromEntries(Object.entries(proc.env).filter(([name]) => !name.startsWith('RABBITCTL_')));
+  const acceptsKeys = flags['accept-new-host-keys'] ?? environmentLayer(proc.env).ssh.acceptNewHostKeys?.value;
+  const settings = resolveSettings({
+    flags: { cluster, timeout: flags.timeout, 'accept-new-host-keys': acceptsKeys },
+    env,
+    config,
+    machine: proc.machine ?? (await describeMachine(flags.longnames, env)),
+    commandTimeout: 20,
+  });
+  return openCluster(settings, {
+    env: { ...proc.env, ...secrets },
+    signal: proc.signal,
+    warn: (line) => terminal.note(line),
+    ...(sshMayPrompt && terminal.interactive && { askSecret: (prompt: string) => terminal.readSecret(prompt) }),
+    ...(flags.debug && { debug: (line: string) => terminal.note(line) }),
+  });
+}
+
 /** Returns a signal that aborts `ms` after `signal`. A second Ctrl-C still ends the process. */
 function delayAbort(signal: AbortSignal, ms: number): AbortSignal {
   const controller = new AbortController();
@@ -144,6 +172,7 @@ export function adviceRoute(flags: GlobalFlags, settings: Settings): AdviceRoute
   const username = flags.username ?? address?.username;
   const user = settings.nodes[0].api.username;
   return {
+    namesRootVhost: settings.hasDefaultVhosts,
     userFrom: user.value === undefined ? undefined : user.origin,
     cluster: [
       ...toArgv({ '--config': flags.config, '-C': flags.cluster, '--ca': flags.ca }),

@@ -1,4 +1,5 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
+import type { Config } from '../config/config-file.js';
 import type { Settings } from '../config/settings.js';
 import type { StreamColours } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
@@ -39,6 +40,8 @@ export interface Context<Args, Flags> {
     readonly cluster: string | undefined;
     readonly node: string | undefined;
   }): Promise<Cluster>;
+  /** Opens an entry that is not in the config file yet; the caller closes it. */
+  trialCluster(trial: Trial): Promise<Cluster>;
   /** Passes the same argv to the node tool, which matches the node's version. */
   nodeTool(options?: NodeToolOptions): PassThroughResult;
   /** True if rabbitctl has printed the banner, so the node tool must not repeat it. */
@@ -49,6 +52,10 @@ export interface Context<Args, Flags> {
   readonly hidesNotes: boolean;
   /** Asks a yes/no question; `--yes` answers yes. Without a terminal, throws a UsageError saying that nothing was changed. */
   confirm(question: string): Promise<boolean>;
+  /** Reads a line as it is typed, and a secret without echo. Undefined without a terminal. */
+  readonly ask: ((prompt: string, isSecret?: boolean) => Promise<string>) | undefined;
+  /** The line of --password-stdin, for a command that runs without settings. */
+  firstLine(): Promise<string | undefined>;
   /** Streams data from stdin. Throws UsageError if stdin is a terminal or is used by --password-stdin. */
   stdin(): AsyncIterable<Uint8Array>;
   /**
@@ -56,6 +63,14 @@ export interface Context<Args, Flags> {
    * with exit code `exitCodeIfEmpty` if stdin is empty.
    */
   readSecret(prompt: string, exitCodeIfEmpty?: number): Promise<string>;
+}
+
+export interface Trial {
+  readonly config: Config;
+  readonly cluster: string;
+  /** Variables that the entry names, and that no program inherits. */
+  readonly secrets: Readonly<Record<string, string | undefined>>;
+  readonly sshMayPrompt: boolean;
 }
 
 export interface NodeToolOptions {

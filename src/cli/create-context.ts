@@ -3,7 +3,8 @@ import type { Node } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import { wantsColour } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
-import { connectOtherCluster } from './connect.js';
+import { visible } from '../format/visible.js';
+import { connectOtherCluster, connectTrial } from './connect.js';
 import type { Context, NodeToolOptions } from './context.js';
 import { watchingRefusal } from './existence.js';
 import type { Invocation } from './invocation.js';
@@ -76,7 +77,9 @@ export function createContext(
     outputFormat: plan.outputFormat,
     get givenOptions() {
       return Object.entries(command.flags)
-        .filter(([name, flag]) => !isDeepStrictEqual(input.flags[name], flag.default))
+        .filter(([name, flag]) =>
+          name === 'vhost' && settings.vhost ? input.namesVhost : !isDeepStrictEqual(input.flags[name], flag.default),
+        )
         .map(([name]) => name);
     },
     interactive: terminal.interactive,
@@ -91,13 +94,17 @@ export function createContext(
     },
     version: () => (node ?? cluster).version(),
     otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, asked),
+    trialCluster: (trial) => connectTrial(invocation, trial),
     nodeTool,
     get bannerPrinted(): boolean {
       return shared.bannerSeen;
     },
     note: (line) => terminal.note(line),
     hidesNotes: terminal.hidesNotes,
-    confirm: async (question) => input.flags.yes || terminal.confirm(namingCluster(question, settings)),
+    confirm: async (question) =>
+      input.flags.yes || terminal.confirm(namingCluster(question, settings, input.defaultVhost)),
+    ask: terminal.interactive ? (prompt, isSecret) => terminal.readLine(prompt, !isSecret) : undefined,
+    firstLine: () => terminal.nextLine(),
     stdin: () => {
       cluster.retry?.commit();
       return terminal.data(input.flags['password-stdin'] === true, onManyNodes(command, input.flags));
@@ -110,8 +117,8 @@ export function createContext(
   };
 }
 
-/** Puts the cluster above the last line of a question, where a long list cannot push it off the screen. */
-function namingCluster(question: string, { cluster, entry, nodes, listedNames }: Settings): string {
+/** Puts the cluster and its default virtual host above the last line of a question, where a long list cannot push it off the screen. */
+function namingCluster(question: string, { cluster, entry, nodes, listedNames }: Settings, vhost?: string): string {
   const lines = question.split('\n');
   const last = lines.pop() ?? '';
   const node = nodes[0].name.value;
@@ -119,8 +126,12 @@ function namingCluster(question: string, { cluster, entry, nodes, listedNames }:
   const isStranger = node !== undefined && !listedNames.includes(node) && cluster.origin.startsWith('default in ');
   const name = isStranger ? node : cluster.value;
   const phrases = ['of', 'on', 'from'].flatMap((word) => [...' ,?'].map((end) => ` ${word} ${name}${end}`));
-  if (phrases.some((phrase) => last.includes(phrase))) return question;
+  if (vhost === undefined && phrases.some((phrase) => last.includes(phrase))) return question;
   const origin = cluster.origin.startsWith('environment ') ? ` (${cluster.origin})` : '';
   const isNode = name === node && name !== entry;
-  return [...lines, `Cluster: ${isNode ? `that of ${name}` : name}${origin}`, last].join('\n');
+  return [
+    ...lines,
+    `Cluster: ${isNode ? `that of ${name}` : name}${origin}${vhost === undefined ? '' : `, virtual host "${visible(vhost)}"`}`,
+    last,
+  ].join('\n');
 }

@@ -98,13 +98,14 @@ async function runWithoutCommand(argv: readonly string[], table: CommandTable, p
 const isHelpFlag = (word: string): boolean => ['--help', '-h', '-?'].includes(word);
 
 async function showHelp(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
-  const { name, argv } = findCommand(words, table);
+  const { name: typed, argv } = findCommand(words, table);
+  const name = (await import('./help/topics.js')).connectWords.includes(typed ?? '') ? 'connect' : typed;
   if (name !== undefined && table.names.includes(name))
     return runCommand(name, ['--help', ...argv.filter((word) => word === '--all' || isNoPagerFlag(word))], table, proc);
   const text = await helpText(name, argv, table, proc);
   if (text === undefined) {
     const { unknownHelpTopic } = await import('./unknown-command.js');
-    return reportFailure(unknownHelpTopic(name ?? '', argv, table), undefined, proc, argv);
+    return reportFailure(unknownHelpTopic(typed ?? '', argv, table), undefined, proc, argv);
   }
   return paged(argv, proc, async ({ stdout }) => {
     stdout.write(text);
@@ -125,8 +126,6 @@ async function helpText(
   const wantsAll = argv.includes('--all') || argv.includes('--list-commands');
   if (name === undefined || name === 'help') return wantsAll ? pages.overview(table) : pages.firstScreen(table);
   if (name === 'options') return pages.globalOptionsHelp();
-  if ((await import('./help/topics.js')).connectWords.includes(name))
-    return pages.connectHelp((await import('../config/config-file.js')).defaultConfigFile(proc.env));
   const second = splitCommandLine(argv, table).name;
   const typed = second === undefined ? name : `${name} ${second}`;
   if (/^exit[-_ ]codes$/.test(typed)) return pages.exitCodesHelp();

@@ -14,6 +14,10 @@ export interface ParsedInput {
   readonly forward: readonly string[];
   /** The secret argument, if argv had it. */
   readonly secret: string | undefined;
+  /** True if the command line has -p. */
+  readonly namesVhost?: boolean;
+  /** Set if `flags.vhost` comes from the cluster's entry. */
+  readonly defaultVhost?: string;
 }
 
 /** Parses the arguments after the command name: the bridge first, then oclif's parser. Throws UsageError or DataError. */
@@ -39,6 +43,7 @@ export async function parseInput(command: CommandClass, name: string, argv: read
   return {
     args: mapValues(parsed.args, (value) => (Array.isArray(value) ? value.flat() : value)),
     flags: parsed.flags as ParsedInput['flags'],
+    namesVhost: parsed.raw.some((token) => token.type === 'flag' && token.flag === 'vhost'),
     ...buildForwardedArgs(command, flags, parsed, line.args),
   };
 }

@@ -5,6 +5,7 @@ import { toolNotice } from '../cluster/tool-notice.js';
 import { CliError, TimedOut, Unavailable } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
+import { visible } from '../format/visible.js';
 import type { Banner, CommandInstance } from './command.js';
 import { takesSecret, usesPattern } from './command-syntax.js';
 import { createContext, type SharedState } from './create-context.js';
@@ -25,6 +26,7 @@ export class Run {
   readonly #invocation: Invocation;
   readonly #listOptions: ListOptions;
   #bannerHandled = false;
+  #vhostShown = false;
   readonly #shared: SharedState = { bannerSeen: false };
   /** True once rows have been printed, which rules out a fallback. */
   #rowsPrinted = false;
@@ -45,7 +47,7 @@ export class Run {
     const endsSoon = onlyReads(this.#invocation);
     const endWatch = endsSoon ? proc.endSoonOnSignal?.(watchdogDelay(this.#invocation)) : undefined;
     try {
-      return await (endsSoon ? abandonAfterSignal(this.#work(), proc.signal) : this.#work());
+      return await (endsSoon ? abandonAfterSignal(this.#hinting(), proc.signal) : this.#hinting());
     } catch (error) {
       throw await withOldVersionHint(error, cluster);
     } finally {
@@ -54,8 +56,20 @@ export class Run {
     }
   }
 
+  async #hinting(): Promise<number> {
+    const { command, input, proc } = this.#invocation;
+    if (proc.stderr.isTTY !== true || !('vhost' in command.flags) || input.flags.quiet || input.flags.silent)
+      return this.#work();
+    const { withQueueHints } = await import('./support/queue-hints.js');
+    return withQueueHints(this.#work(), this.#invocation, () => ({
+      isEmptyList: listsOneVhost(this.#invocation) && !this.#hasRows,
+      byTool: this.#shared.toolAnswer !== undefined,
+    }));
+  }
+
   async #work(): Promise<number> {
     const { command, input, cluster, terminal } = this.#invocation;
+    if (input.defaultVhost !== undefined && !this.#instance(undefined).banner) this.#noteDefaultVhost(undefined);
     const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
     if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
     if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
@@ -206,10 +220,21 @@ export class Run {
     if (this.#bannerHandled) return;
     this.#bannerHandled = true;
     if (!plan.showsBanner) return;
-    const lines = await bannerOf(instance, this.#invocation);
-    if (lines === undefined) return;
+    const banner = await bannerOf(instance, this.#invocation);
+    this.#noteDefaultVhost(banner);
+    if (banner === undefined) return;
     this.#shared.bannerSeen = true;
-    await plan.printBanner(typeof lines === 'string' ? [lines] : lines);
+    await plan.printBanner(typeof banner === 'string' ? [banner] : banner);
+  }
+
+  /** The command line does not show a default virtual host, so stderr does unless the banner has it. */
+  #noteDefaultVhost(banner: Banner): void {
+    const { input, plan, settings, terminal } = this.#invocation;
+    const vhost = input.defaultVhost;
+    if (vhost === undefined || this.#vhostShown || !plan.showsBanner) return;
+    this.#vhostShown = true;
+    if ([banner ?? []].flat().some((line) => line.replace(/^.*?(vhost|virtual host)|.*/i, '').includes(vhost))) return;
+    terminal.note(visible(`Using the virtual host "${vhost}", the default of ${settings.entry}.`));
   }
 
   #fallbackReason(error: unknown): string | undefined {

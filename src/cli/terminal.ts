@@ -104,6 +104,11 @@ export class Terminal {
     return /^y(es)?$/i.test((await this.#ask(`${folded(`${question} [y/N]`)} `, true)).trim());
   }
 
+  /** Reads a line from the terminal, which must be interactive. */
+  readLine(prompt: string, echo: boolean): Promise<string> {
+    return this.#ask(prompt, echo);
+  }
+
   /** Lines of stdin, one at a time; undefined at its end. */
   nextLine(): Promise<string | undefined> {
     this.#lines ??= stdinLines(this.#proc);
@@ -148,6 +153,8 @@ export class Terminal {
       input: this.#proc.stdin,
       output: echo ? (this.#proc.stderr as Writable & OutStream) : silence,
       terminal: true,
+      // readline writes the line again after a backspace.
+      prompt: prompt.slice(prompt.lastIndexOf('\n') + 1),
       signal: this.#proc.signal,
     });
     this.#asking = true;

@@ -57,6 +57,7 @@ export function settingsReport(settings: ResolvedSettings): SettingRow[] {
     row('config', settings.config),
     row('cluster', settings.cluster),
     row('node', first.name),
+    ...(settings.vhost ? [row('vhost', settings.vhost)] : []),
     row('timeout', settings.timeout),
     row('api_only', settings.apiOnly),
     row('longnames', settings.longnames),

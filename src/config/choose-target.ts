@@ -128,14 +128,17 @@ function requireEntry(
 ): { entry: ClusterEntry; entryOrigin: string } {
   const entry = config.clusters.get(name);
   if (entry) return { entry, entryOrigin: origin };
-  const names = sortBySimilarity(name, config.clusters.keys());
+  throw noSuchCluster(name, config.clusters.keys(), config.file ?? `${defaultConfigFile(env)} (no file found)`);
+}
+
+export function noSuchCluster(name: string, configured: Iterable<string>, where: string): ConfigError {
+  const names = sortBySimilarity(name, configured);
   const suggestion = nearest(name, names);
-  const where = config.file ?? `${defaultConfigFile(env)} (no file found)`;
   const known =
     names.length === 0
       ? 'No cluster is configured.'
       : `${suggestion ? `Did you mean ${suggestion}? ` : ''}Known: ${names.join(', ')}.`;
-  throw new ConfigError(`there is no cluster '${name}' in ${where}`, {
+  return new ConfigError(`there is no cluster '${name}' in ${where}`, {
     hint: `${known}\nTo add one, see: ${connectHelp}`,
   });
 }

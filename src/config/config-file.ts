@@ -6,7 +6,7 @@ import { isOutsideProfile, isWindows, isWindowsNull, nullDevice, windowsFolder }
 import { commandHere } from '../text/advice.js';
 import { decodeConfig } from '../text/text-lines.js';
 import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
-import { emptyLayer, type Layer } from './layer.js';
+import { emptyLayer, type Layer, type Setting } from './layer.js';
 import { expandHome, readFileOrPipe, unreadable } from './user-files.js';
 
 /**
@@ -16,7 +16,7 @@ import { expandHome, readFileOrPipe, unreadable } from './user-files.js';
 export async function readConfig(flags: Pick<SettingsFlags, 'config' | 'url'>, env: Environment): Promise<Config> {
   const explicitPath = flags.config ?? readVariable(env, 'RABBITCTL_CONFIG');
   if (isWindowsNull(explicitPath ?? '')) return emptyConfig;
-  const file = explicitPath === undefined ? defaultConfigFile(env) : resolve(expandHome(explicitPath));
+  const file = configPath(flags, env);
   // A container may run as one user with the HOME of another. Without a URL, the file might select another cluster.
   if (explicitPath === undefined && (flags.url ?? readVariable(env, 'RABBITCTL_URL')) && isInClosedDirectory(file))
     return { ...emptyConfig, warnings: [`${file} is ignored: this user cannot open its directory`] };
@@ -26,6 +26,22 @@ export async function readConfig(flags: Pick<SettingsFlags, 'config' | 'url'>, e
   const { config, holdsPassword } = await parseConfig(text, file);
   const exposure = holdsPassword ? exposureOf(file) : undefined;
   return exposure === undefined ? config : { ...config, warnings: [`${file} contains a password and ${exposure}`] };
+}
+
+/** The file of --config or RABBITCTL_CONFIG, or else the default one. It need not exist. */
+export function configPath(flags: Pick<SettingsFlags, 'config'>, env: Environment): string {
+  const explicitPath = flags.config ?? readVariable(env, 'RABBITCTL_CONFIG');
+  return explicitPath === undefined ? defaultConfigFile(env) : resolve(expandHome(explicitPath));
+}
+
+/** Returns the text with LF. Throws ConfigError for an encoding that cannot be read. */
+export function decodeConfigFile(bytes: Buffer, file: string): string {
+  const source = { name: `the config file ${file}` };
+  try {
+    return decodeConfig(bytes, source, endsInComment);
+  } catch (cause) {
+    throw unreadable(source, cause);
+  }
 }
 
 /** Returns the default path of the config file. On Windows it is in %APPDATA%, unless the usual place has one. */
@@ -77,6 +93,8 @@ export interface ClusterEntry {
   readonly origin: string;
   /** In the order of the file; empty when the entry names none. */
   readonly nodes: readonly string[];
+  /** The virtual host of commands without -p. */
+  readonly vhost?: Setting<string>;
   readonly layer: Layer;
   /** `[clusters.NAME.node."rabbit@mq3"]`, by the node's name. */
   readonly overrides: ReadonlyMap<string, Layer>;

@@ -36,12 +36,30 @@ export async function parseConfig(text: string, file: string): Promise<{ config:
 
 const sharedKeys = ['timeout', 'accept_new_host_keys', 'api_only', 'longnames', 'api', 'ssh', 'health'] as const;
 
+const apiKeys = [
+  ...['url', 'port', ...usernameKeys, ...passwordKeys, ...tokenKeys],
+  ...['ca', 'cert', 'key', 'server_name', 'tls_min_version', 'proxy', 'tunnel', 'port_forward'],
+];
+const sshKeys = 'host port user jump sudo exact_output identity known_hosts config_file exec'.split(' ');
+
+/** Throws ConfigError for a key of `api` or `ssh` that stands one level too high. */
+function refuseMisplacedKeys(section: ConfigSection): ConfigSection {
+  for (const key of section.keys) {
+    const homes = [...(apiKeys.includes(key) ? ['api'] : []), ...(sshKeys.includes(key) ? ['ssh'] : [])];
+    if (homes.length === 0) continue;
+    const hint = `It belongs in ${homes.join(' or ')}: write ${homes[0]}.${key} = …, or put it into ${homes[0]} = { … }.`;
+    throw section.error(key, `unknown key '${key}' in ${section.name}`, hint);
+  }
+  return section;
+}
+
 /** Reads and validates the whole file. Throws ConfigError with file and line. */
 function readEntries(file: string, top: ConfigSection): Config {
   top.allow('default', 'defaults', 'clusters');
   const clusters = top.child('clusters');
   const entries = (clusters?.keys ?? []).flatMap((name) => readClusterEntry(name, clusters?.child(name)));
-  const defaults = top.child('defaults')?.allow(...sharedKeys);
+  const defaults = top.child('defaults');
+  if (defaults) refuseMisplacedKeys(defaults).allow(...sharedKeys);
   const defaultName = top.text('default');
   const names = entries.map((entry) => entry.name);
   if (defaultName !== undefined && !names.includes(defaultName)) {
@@ -70,7 +88,8 @@ export function holdsPassword({ defaults, clusters }: Config): boolean {
 
 function readClusterEntry(name: string, section: ConfigSection | undefined): ClusterEntry[] {
   if (section === undefined) return [];
-  section.allow('nodes', ...sharedKeys, 'node');
+  refuseMisplacedKeys(section).allow('nodes', 'vhost', ...sharedKeys, 'node');
+  const vhost = section.text('vhost');
   const nodes = section.texts('nodes') ?? [];
   const invalid = nodes.find((node) => !isFullName(node));
   if (invalid !== undefined) throw section.error('nodes', `'${invalid}' is not a full node name, such as rabbit@mq1`);
@@ -82,6 +101,7 @@ function readClusterEntry(name: string, section: ConfigSection | undefined): Clu
       name,
       origin: section.origin('nodes'),
       nodes,
+      ...(vhost !== undefined && { vhost: { value: vhost, origin: section.origin('vhost') } }),
       layer: readLayer(section, section.name),
       overrides: new Map((overrides?.keys ?? []).map((node) => [node, readNodeOverride(node, overrides)])),
     },
@@ -89,8 +109,9 @@ function readClusterEntry(name: string, section: ConfigSection | undefined): Clu
 }
 
 function readNodeOverride(node: string, overrides: ConfigSection | undefined): Layer {
-  const section = overrides?.child(node)?.allow('api', 'ssh');
+  const section = overrides?.child(node);
   if (section === undefined) return emptyLayer;
+  refuseMisplacedKeys(section).allow('api', 'ssh');
   if (!isFullName(node)) {
     throw section.error(
       '',
@@ -125,10 +146,7 @@ function readLayer(section: ConfigSection, name: string): Layer {
 
 function readApiValues(section: ConfigSection | undefined, owner: string): PartialSettings<ApiValues> {
   if (section === undefined) return {};
-  section.allow(
-    ...['url', 'port', ...usernameKeys, ...passwordKeys, ...tokenKeys],
-    ...['ca', 'cert', 'key', 'server_name', 'tls_min_version', 'proxy', 'tunnel', 'port_forward'],
-  );
+  section.allow(...apiKeys);
   const text = section.text('url');
   const url = text === undefined ? undefined : splitUrl(text, (why) => section.error('url', `url ${why}`));
   const [username, usernameKey] = readUsernameSource(section);
@@ -172,18 +190,7 @@ function readProxy(section: ConfigSection): string | undefined {
 
 function readSshValues(section: ConfigSection | undefined, owner: string): PartialSettings<SshValues> {
   if (section === undefined) return {};
-  section.allow(
-    'host',
-    'port',
-    'user',
-    'jump',
-    'sudo',
-    'exact_output',
-    'identity',
-    'known_hosts',
-    'config_file',
-    'exec',
-  );
+  section.allow(...sshKeys);
   const origins: Readonly<Record<string, string>> = {
     exactOutput: 'exact_output',
     knownHosts: 'known_hosts',

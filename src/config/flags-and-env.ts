@@ -44,6 +44,13 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 export const readVariable = (env: Environment, name: string): string | undefined =>
   variableText(env[name] ?? '') || undefined;
 
+/** The variable that keeps commands from using this cluster, although it is the file's default. */
+export function overridingVariable(env: Environment, cluster: string): string | undefined {
+  const named = readVariable(env, 'RABBITCTL_CLUSTER');
+  if (named !== undefined) return named === cluster ? undefined : 'RABBITCTL_CLUSTER';
+  return ['RABBITCTL_URL', 'RABBITCTL_NODE', 'RABBITMQ_NODENAME'].find((name) => readVariable(env, name));
+}
+
 /** Reads settings from the command line. Throws UsageError for invalid values. */
 export function flagLayer(flags: SettingsFlags): Layer {
   if (flags['password-stdin'] && flags['password-file'] !== undefined) {

@@ -28,6 +28,10 @@ export interface Settings {
   readonly nodeGiven: boolean;
   /** True if nothing selects a node or an address, so the target is the node of this machine. */
   readonly isLocalByDefault: boolean;
+  /** The entry's default virtual host. The links ignore it, as the node tools would. */
+  readonly vhost?: Setting<string> | undefined;
+  /** True if any entry has one, so that advice cannot leave out `-p /`. */
+  readonly hasDefaultVhosts?: boolean;
   /** Never use SSH. */
   readonly apiOnly: Setting<boolean>;
   /** Timeout in seconds; undefined means no limit. */
@@ -107,6 +111,8 @@ function resolveWith({ flags, env, config, machine, commandTimeout }: SettingsIn
     listedNames: entry?.nodes ?? [],
     nodeGiven: node !== undefined,
     isLocalByDefault: selected === undefined,
+    vhost: machine.actsAsTool ? undefined : entry?.vhost,
+    hasDefaultVhosts: [...config.clusters.values()].some(({ vhost }) => vhost !== undefined),
     apiOnly: firstSetting(general, 'apiOnly') ?? builtIn(false),
     timeout:
       firstSetting(general, 'timeout') ??

@@ -16,6 +16,14 @@ export async function parseToml(text: string, file: string): Promise<Table> {
   }
 }
 
+/** Writes a string, number, boolean or list. JSON leaves DEL and the C1 controls unescaped. */
+export const tomlValue = (value: unknown): string =>
+  Array.isArray(value)
+    ? `[${value.map(tomlValue).join(', ')}]`
+    : JSON.stringify(value).replace(/\p{Cc}/gu, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
+
+export const tomlKey = (name: string): string => (/^[\w-]+$/.test(name) ? name : tomlValue(name));
+
 /** True for a table, false for an array, a date and everything else that TOML has. */
 export function isTable(value: unknown): value is Table {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Date);

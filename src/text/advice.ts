@@ -17,6 +17,8 @@ export interface AdviceRoute {
   readonly otherNode: readonly string[];
   /** Where the user name for HTTP was found: `clusters.prod in /home/ann/config.toml:7`. */
   readonly userFrom?: string | undefined;
+  /** True if a command without -p may use another virtual host than `/`. */
+  readonly namesRootVhost?: boolean | undefined;
 }
 
 const emptyRoute: AdviceRoute = { cluster: [], login: [], node: [], otherNode: [] };
@@ -47,7 +49,7 @@ export function commandToType(command: string, words: readonly string[] = [], op
   const nodeArgs =
     typeof node !== 'string' || route.node.includes(node) ? route.node : [...route.otherNode, '-n', node];
   // Without -p, this plan covers all virtual hosts.
-  const isDefault = vhost === '/' && command !== 'migrate-queues plan';
+  const isDefault = vhost === '/' && command !== 'migrate-queues plan' && !route.namesRootVhost;
   return commandHere([
     ...[
       'rabbitctl',
@@ -68,7 +70,8 @@ export function commandToType(command: string, words: readonly string[] = [], op
 export function commandInCluster(cluster: string, ...call: Parameters<typeof commandToType>): string {
   const own = route;
   const config = own.cluster[0] === '--config' ? own.cluster.slice(0, 2) : [];
-  if (own.cluster[config.length + 1] !== cluster) route = { ...emptyRoute, cluster: [...config, '-C', cluster] };
+  if (own.cluster[config.length + 1] !== cluster)
+    route = { ...emptyRoute, namesRootVhost: own.namesRootVhost, cluster: [...config, '-C', cluster] };
   try {
     return commandToType(...call);
   } finally {

@@ -24,7 +24,7 @@ const story = words(`
   list_topic_permissions list_unresponsive_queues list_user_limits list_user_permissions list_user_topic_permissions
   list_users list_vhost_limits list_vhosts listeners log_location log_tail maybe_stuck memory_breakdown
   metadata_store_status node_health_check os_env ping report resolve_hostname resolver_info runtime_thread_stats
-  schema_info server_version status tls_versions version wait health settings install-links
+  schema_info server_version status tls_versions version wait health settings install-links list_clusters
   plugins_directories plugins_is_enabled plugins_list plugins_enable plugins_set shovel_status plugins_disable
   encode decode encrypt_conf_value decrypt_conf_value hash_password
   export_definitions import_definitions diff-definitions backup restore
@@ -79,6 +79,7 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     (name) => `migrate-queues_${name}`,
   ),
   'test/hosts/message-files.test.ts runs such lines': ['dump-messages', 'load-messages'],
+  'test/hosts/connect.test.ts runs such lines': ['connect', 'use-cluster'],
   'test/hosts/move-vhost.test.ts runs such lines': ['move-vhost'],
   'test/hosts/migration/changes.ts runs such lines': ['change-queue'],
   'test/hosts/scripts.test.ts runs such lines': ['await-queue'],

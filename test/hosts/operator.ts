@@ -20,11 +20,11 @@ export class Operator {
   readonly configFile = join(this.home, 'config.toml');
   readonly #env: NodeJS.ProcessEnv;
 
-  /** Writes a config file for hosts of a lab, or one with the given text. */
-  constructor(...config: [lab: Lab, options: ConfigOptions] | [text: string]) {
+  /** Writes a config file for hosts of a lab, or one with the given text. Without arguments, the home is empty. */
+  constructor(...config: [lab: Lab, options: ConfigOptions] | [text: string] | []) {
     if (config.length === 1) writeFileSync(this.configFile, config[0], { mode: 0o600 });
-    else writeConfig(this.configFile, ...config);
-    this.#env = { ...localEnvironment(this.home), RABBITCTL_CONFIG: this.configFile };
+    else if (config.length === 2) writeConfig(this.configFile, ...config);
+    this.#env = { ...localEnvironment(this.home), ...(config.length > 0 && { RABBITCTL_CONFIG: this.configFile }) };
   }
 
   run(...argv: readonly string[]): Promise<Finished> {

@@ -60,7 +60,7 @@ export const outputLines: readonly OutputLine[] = [
   ),
   ...lines(
     'own',
-    `health; doctor; watch --for 1s; settings; version --client; autocomplete list_q; hash_password secret
+    `health; doctor; watch --for 1s; settings; list_clusters; version --client; autocomplete list_q; hash_password secret
     encode "a" phrase; encrypt_conf_value a phrase; generate haproxy; completion bash; get_messages quorum
     list_nodes *; describe-queue quorum
     generate client-uris; generate kubernetes; health --every 1s --for 1s

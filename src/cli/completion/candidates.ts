@@ -5,6 +5,7 @@ import type { SettingsFlags } from '../../config/flags-and-env.js';
 import { resolveSettings } from '../../config/settings.js';
 import { visible } from '../../format/visible.js';
 import type { CliProcess } from '../process.js';
+import { invokedTool } from '../program.js';
 import type { CompletionSource } from './sources.js';
 
 /** A completion candidate: the whole word, including the typed prefix. */
@@ -86,7 +87,6 @@ async function namesFor(
   const config = await readConfig(flags, proc.env);
   if (kind === 'cluster') return [...config.clusters.keys()];
   const comma = kind === 'node' ? typed.lastIndexOf(',') + 1 : 0;
-  const wanted = { kind, vhost: parsed.flags.get('vhost') ?? '/', beginning: typed.slice(comma) };
   // Do not query the node whose name is being completed.
   const { node: _, ...others } = flags;
   const settings = resolveSettings({
@@ -95,6 +95,8 @@ async function namesFor(
     config,
     machine: proc.machine ?? (await thisMachine(false)),
   });
+  const vhost = parsed.flags.get('vhost') ?? (invokedTool() ? undefined : settings.vhost?.value) ?? '/';
+  const wanted = { kind, vhost, beginning: typed.slice(comma) };
   const live = await liveNames(wanted, settings, proc.env, () => refreshInBackground(proc.env));
   if (kind !== 'node') return live;
   return [...configuredNodes(config, flags), ...live].map((node) => `${typed.slice(0, comma)}${node}`);

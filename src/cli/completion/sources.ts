@@ -112,6 +112,7 @@ const plugins = words(
 
 const argumentSources: Readonly<Record<string, CompletionSource>> = {
   plugin: plugins,
+  cluster: names('cluster'),
   queue: names('queue'),
   queue_name: names('queue'),
   quorum_queue: names('queue'),

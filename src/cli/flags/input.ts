@@ -37,6 +37,8 @@ export type Flag = Command.Flag & {
   readonly forwardsParsed?: boolean;
   /** Takes comma-separated pairs, and a repetition adds to them. Of other options, the last one wins. */
   readonly accumulates?: boolean;
+  /** For a -p without `default`: the command then takes `/`, so a cluster's default virtual host applies. */
+  readonly defaultsToRoot?: boolean;
 };
 
 /** The parsed values of `static args` or `static flags`. */
@@ -172,6 +174,9 @@ export const forwardsParsed = <S extends Flag | Argument>(spec: S): S => ({ ...s
 export const accumulates = <F extends Flag>(spec: F): F => ({ ...spec, accumulates: true });
 
 export const vhost = Flags.string({ description: 'virtual host', char: 'p', default: '/' });
+
+/** Like `vhost`, for a command that must know whether the option was given. */
+export const optionalVhost = { ...option('virtual host; default /', 'p'), defaultsToRoot: true };
 
 /** For the lists of plugins. */
 export const verbose = flag('all columns', 'V');

@@ -45,12 +45,13 @@ export const ifNotExists = (object?: keyof typeof present) => ({
   },
 });
 
-export type AllVhostsFlag = Flag & { readonly banner?: string };
+export type AllVhostsFlag = Flag & { readonly banner?: string; readonly objects?: string };
 
 /** For a list of one virtual host's `objects`. */
 export const allVhosts = (objects: string) => ({
   'all-vhosts': {
     ...rabbitctlOnly(flag('list every virtual host, with a column vhost')),
+    objects,
     banner: `Listing ${objects} for all vhosts ...`,
   },
 });

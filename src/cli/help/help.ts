@@ -1,4 +1,6 @@
 import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
+import { defaultConfigFile } from '../../config/config-file.js';
+import type { Environment } from '../../config/flags-and-env.js';
 import type { CommandClass } from '../command.js';
 import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
 import type { CommandSummary, CommandTable } from '../command-table.js';
@@ -39,7 +41,7 @@ export class RabbitHelp extends Help {
   }
 
   /** Lists the overrides only with `all`, because each blocker names its own. */
-  commandHelp(name: string, command: CommandClass, all = false): string {
+  commandHelp(name: string, command: CommandClass, all = false, env: Environment = {}): string {
     const page = helpPage(name, command);
     const groups = page.groups.filter(({ title }) => all || title !== 'OVERRIDES');
     const cached = this.config.findCommand(command.id, { must: true });
@@ -51,6 +53,7 @@ export class RabbitHelp extends Help {
     return paragraphs(
       this.wrap(page.summary, 0),
       this.formatCommand({ ...cached, page: { ...page, examples, groups } }),
+      command.explainsLogin ? this.#loginHelp(defaultConfigFile(env)) : '',
       this.wrap(footer, 0),
     );
   }
@@ -100,12 +103,12 @@ export class RabbitHelp extends Help {
   }
 
   /** `configFile` is the default path on this machine. */
-  connectHelp(configFile: string): string {
+  #loginHelp(configFile: string): string {
     const login =
-      'There is no login command: each call takes its user from options, variables or the config file, in this order. A terminal asks for a missing password. Without a user, rabbitctl tries guest, and then SSH.';
+      'Each command takes its user from options, variables or the config file, in this order. A terminal asks for a missing password. Without a user, rabbitctl tries guest, and then SSH.';
     return paragraphs(
       this.wrap(login, 0),
-      this.section('EXAMPLES', connectExamples.map((line) => `${programName()} ${line}`).join('\n')),
+      this.section('WITHOUT A SAVED CLUSTER', connectExamples.map((line) => `${programName()} ${line}`).join('\n')),
       this.section('VARIABLES', this.#columns(connectVariables)),
       this.section('CONFIG FILE', configFile),
       this.section('SAMPLE', sampleConfig),
@@ -113,7 +116,6 @@ export class RabbitHelp extends Help {
         'Paths are relative to the file. The command settings shows each value and its origin, and doctor tests the connection.',
         0,
       ),
-      this.section('GUIDE', locateGuide('docs/configuration.md')),
     );
   }
 

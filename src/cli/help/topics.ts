@@ -58,19 +58,17 @@ export const sectionNames: readonly string[] = [...new Set(Object.values(section
 
 /** The words that `help` accepts besides commands, with their descriptions. */
 export const helpTopics: ReadonlyMap<string, string> = new Map([
-  ['connect', 'logins, variables and the config file'],
   ['options', 'global options'],
   ['exit-codes', 'exit codes'],
   ...sectionNames.map((name) => [name, 'a section of commands'] as const),
 ]);
 
 /** Words that lead to `help connect`. Other tools have commands of these names. */
-export const connectWords: readonly string[] = ['connect', 'login', 'config', 'configure', 'config_file'];
+export const connectWords: readonly string[] = ['login', 'config', 'configure', 'config_file'];
 
 export const connectExamples: readonly string[] = [
   '--url http://mq1:15672 --username ops list_queues',
   '-n rabbit@mq1 --username ops --password-file FILE list_users',
-  '-C prod list_queues',
 ];
 
 export const connectVariables: readonly (readonly [string, string])[] = [

@@ -1,5 +1,6 @@
 import { ConfigError, DataError } from '../../errors.js';
 import { decodeConfig } from '../../text/text-lines.js';
+import { tomlValue as quoted, tomlKey } from '../toml.js';
 import { describeErrno, expandHome, readFileOrPipe } from '../user-files.js';
 import { type Generation, parseSections, type Section } from './sections.js';
 
@@ -51,6 +52,7 @@ function claimVariable(section: string, taken: Set<string>): string {
 
 function clusterText(section: Section, generation: Generation, variable: string): string {
   const { url, username, password, notes } = connectionOf(section, generation);
+  const vhost = section.values.vhost || section.values.virtual_host || '/';
   const isGuest = username === 'guest' && password === 'guest';
   const files = Object.entries(tlsFileKeys).flatMap(([key, names]) => {
     const path = section.values[names[generation]] || section.values[names.v1];
@@ -69,14 +71,11 @@ function clusterText(section: Section, generation: Generation, variable: string)
   ];
   return [
     ...comments.map((comment) => `# ${comment}`),
-    `[clusters.${/^[\w-]+$/.test(section.name) ? section.name : quoted(section.name)}]`,
+    `[clusters.${tomlKey(section.name)}]`,
+    ...(vhost === '/' ? [] : [`vhost = ${quoted(vhost)}`]),
     `api = { ${api.map(([key, value]) => `${key} = ${quoted(value)}`).join(', ')} }`,
   ].join('\n');
 }
-
-/** A TOML string. JSON leaves DEL and the C1 controls unescaped. */
-const quoted = (text: string): string =>
-  JSON.stringify(text).replace(/\p{Cc}/gu, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
 
 const tlsFileKeys = {
   ca: { v1: 'ssl_ca_cert_file', v2: 'ca_certificate_bundle_path' },
@@ -84,15 +83,23 @@ const tlsFileKeys = {
   key: { v1: 'ssl_key_file', v2: 'client_private_key_file_path' },
 } as const;
 
-const sharedKeys = ['hostname', 'port', 'path_prefix', 'base_uri', 'ssl', 'username', 'password'];
+const sharedKeys = [
+  'hostname',
+  'port',
+  'path_prefix',
+  'base_uri',
+  'ssl',
+  'username',
+  'password',
+  'vhost',
+  'virtual_host',
+];
 const importedKeys: Readonly<Record<Generation, readonly string[]>> = {
   v1: [...sharedKeys, ...Object.values(tlsFileKeys).map(({ v1 }) => v1)],
   v2: [...sharedKeys, 'tls', 'scheme', ...Object.values(tlsFileKeys).flatMap(({ v1, v2 }) => [v1, v2])],
 };
 
 const skipReasons: Readonly<Record<string, string>> = {
-  vhost: 'use --vhost',
-  virtual_host: 'use --vhost',
   declare_vhost: 'use --vhost',
   ssl_insecure: 'certificates are always verified; set ca',
   ssl_disable_hostname_verification: 'certificates are always verified; set server_name',

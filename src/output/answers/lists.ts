@@ -177,6 +177,7 @@ export const listAnswers: Answers = {
   list_stream_group_consumers: columns({ subscription_id: integer, connection_name: text, state: printed }),
   list_stream_tracking: rows('erlang', { type: text, name: text, tracking_value: integer }),
   list_users: rows('erlang', { user: text, tags: listOf(atomName) }),
+  list_clusters: columns({ ...each(text, 'name in_use url user vhost'), nodes: integer }),
   list_nodes: columns({
     ...each(text, 'name state version'),
     ...each(integer, 'uptime memory_used memory_limit memory_percent disk_free disk_free_limit connections leaders'),

@@ -72,7 +72,8 @@ api = { url = "https://otherhost:15671/rabbit", username = "ops", password_env =
     expect(text).toContain(
       '[clusters.local]\napi = { url = "http://localhost:15672", username = "lolz", password_env = "LOCAL_RABBITMQ_PASSWORD" }',
     );
-    expect(text).toContain('# Not imported: vhost = "/" (use --vhost).\n');
+    expect(text).not.toContain('vhost');
+    expect(await convertRabbitmqadminConf('[a]\nvhost = shop\n', 'f')).toContain('[clusters.a]\nvhost = "shop"\n');
     expect(text).toContain(
       'api = { url = "https://mq.example.com:15671/rabbit", username = "user", password_env = "PRODUCTION_RABBITMQ_PASSWORD", ca = "/ca.pem", cert = "/cert.pem", key = "/key.pem" }',
     );
