@@ -23,7 +23,7 @@ export function unknownCommand(
   const second = splitCommandLine(argv, table).name;
   const phrase = translateSynonym(second === undefined ? [name] : [name, second], table.names);
   if (phrase === undefined && asksToConnect(name, table)) {
-    const hint = `The login comes from options, variables or a config file. See: ${connectHelp}`;
+    const hint = `The commands connect, list_clusters and use-cluster manage the config file. See: ${connectHelp}`;
     return notFound(name, undefined, hint + pluginHint(name, argv, table, nodeNamed));
   }
   const isPhrase = phrase !== undefined && translateSynonym([name], table.names) !== phrase;

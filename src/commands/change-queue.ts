@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { naming, oneOf, option, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.js';
+import { naming, oneOf, optionalVhost, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.js';
 import { overrideFlags, runFlags } from '../cli/flags/operations.js';
 import { settingFlags } from '../cli/flags/settings.js';
 import { pattern } from '../cli/flags/topology.js';
@@ -25,7 +25,7 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
     name: naming('queue', withAction(words('the queue; or plan QUEUE; or status, resume, abort, history [RUN]'))),
   };
   static override flags = {
-    vhost: option('virtual host; default /', 'p'),
+    vhost: optionalVhost,
     ...settingFlags('argument', 'x-max-length', [...queueArguments.keys()]),
     'queue-type': rabbitctlOnly(withDefault(oneOf('new type', ['classic', 'quorum'], 'classic'), undefined)),
     pattern: rabbitctlOnly({ ...pattern, description: 'change all queues whose names match this regular expression' }),

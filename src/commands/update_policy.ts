@@ -1,6 +1,6 @@
 import { printJson } from '../api/json.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, integer, naming, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { flag, integer, naming, optional, optionalVhost, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { settingFlags } from '../cli/flags/settings.js';
 import { pattern } from '../cli/flags/topology.js';
 import { changeMatches, type Match, requireNameOrPattern } from '../cli/support/change-matches.js';
@@ -18,7 +18,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override showsDryRun = true;
   static override args = { name: naming('policy', optional(text('name of the policy'))) };
   static override flags = {
-    vhost: option('virtual host; default /', 'p'),
+    vhost: optionalVhost,
     ...settingFlags('key', 'max-length', [...policyKeys.keys()]),
     priority: rabbitctlOnly(integer('new priority', undefined)),
     operator: rabbitctlOnly(flag('change operator policies; needs the tag administrator')),

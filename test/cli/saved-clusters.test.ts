@@ -124,7 +124,7 @@ describe('virtual hosts', () => {
       stdout: expect.stringContaining("vhost 'shop'"),
     });
     expect((await typed('list_queues -p /')).stdout).toContain('for vhost / ');
-    expect(await typed('list_queues --all-vhosts')).toMatchObject({ stderr: expect.not.stringContaining('Error') });
+    expect((await typed('list_queues --all-vhosts')).stderr).not.toMatch(/cannot be used together|Using/);
   });
 
   it('a question shows the default', async () => {

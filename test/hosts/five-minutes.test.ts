@@ -32,11 +32,20 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the README', () => {
       await installMissing(['jq'], reportToStderr);
       await addUserAndQueues(operator);
 
-      const lines = readmeLines().map((line) => line.replace(/\bmq1\b/g, first.name).replace(/\bops\b/g, username));
+      const lines = readmeLines().map((line) =>
+        line
+          .replace(/\bmq1\b/g, first.name)
+          // There is no terminal to ask on.
+          .replace('--username ops', `--username ${username} --password-stdin`),
+      );
       const outputs = await runAsNewUser(lines, place, [first, second]);
 
       expect(existsSync(join(place, 'home/.local/bin/rabbitctl'))).toBe(true);
-      const [list, health, names] = outputs.filter((_, index) => lines[index]?.startsWith('rabbitctl '));
+      const [connected, list, described, health, names] = outputs.filter((_, index) =>
+        lines[index]?.startsWith('rabbitctl '),
+      );
+      expect(connected).toMatch(new RegExp(`${second.node} +works`));
+      expect(described).toContain('Queue orders');
       expect(list).toContain('name\tmessages\n');
       expect(list).toContain('\nidle\t0\n');
       expect(list).toContain('\norders\t1\n');

@@ -4,6 +4,7 @@ import { programPath } from '../program.js';
 
 /** The commands of the first screen, with summaries that fit one line of 80 columns. */
 export const firstCommands: readonly (readonly [string, string])[] = [
+  ['connect, use-cluster', 'Save a cluster, or switch to another'],
   ['health', 'Checks the whole cluster, with advice'],
   ['watch', 'Shows nodes, rates and queues live'],
   ['doctor', 'Finds out why a node cannot be reached'],
