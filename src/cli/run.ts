@@ -60,7 +60,7 @@ export class Run {
     const { command, input, proc } = this.#invocation;
     if (proc.stderr.isTTY !== true || !('vhost' in command.flags) || input.flags.quiet || input.flags.silent)
       return this.#work();
-    const { withQueueHints } = await import('./support/queue-hints.js');
+    const { withQueueHints } = await import('./queue-hints.js');
     return withQueueHints(this.#work(), this.#invocation, () => ({
       isEmptyList: listsOneVhost(this.#invocation) && !this.#hasRows,
       byTool: this.#shared.toolAnswer !== undefined,

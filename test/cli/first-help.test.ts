@@ -86,9 +86,9 @@ test.each([
   ['rabbitmq-queues reset', "Did you mean 'rabbitmqctl reset'?"],
   ['diagnostics', 'help rabbitmq-diagnostics lists'],
   ['help exit-code', "Did you mean 'help exit-codes'?"],
-  ['login', 'help connect'],
+  ['login', "Did you mean 'connect'?"],
   ['config show', 'help connect'],
-  ['-n rabbit@lap login', 'help connect'],
+  ['-n rabbit@lap login', "Did you mean 'connect'?"],
   ['-v', 'Did you mean --version?'],
 ])('%s names the next step', async (line, hint) => {
   expect(await run(line.split(' '))).toMatchObject({ code: 64, stderr: expect.stringContaining(hint) });

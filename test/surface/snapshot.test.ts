@@ -33,7 +33,9 @@ it('the overview lists every command in exactly one section', () => {
 it('a snake_case command has a node tool or is HTTP-only, and a kebab-case command has no node tool', () => {
   for (const { name, definition } of commands.filter(({ name }) => /[_-]/.test(name))) {
     const ofTool =
-      name.includes('_') && !/^(declare_|update_policy$)/.test(name) && definition.section !== 'queues_and_messages';
+      name.includes('_') &&
+      !/^(declare_|update_policy$|list_clusters$|list_nodes$)/.test(name) &&
+      definition.section !== 'queues_and_messages';
     expect([name, definition.tool !== undefined]).toEqual([name, ofTool]);
   }
 });

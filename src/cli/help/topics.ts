@@ -5,8 +5,7 @@ import { programPath } from '../program.js';
 /** The commands of the first screen, with summaries that fit one line of 80 columns. */
 export const firstCommands: readonly (readonly [string, string])[] = [
   ['connect, use-cluster', 'Save a cluster, or switch to another'],
-  ['health', 'Checks the whole cluster, with advice'],
-  ['watch', 'Shows nodes, rates and queues live'],
+  ['health, watch', 'Check the cluster, or show it live'],
   ['doctor', 'Finds out why a node cannot be reached'],
   ['cluster_status', 'Shows members, versions and alarms'],
   ['list_queues, list_connections', 'List the queues, and the clients'],

@@ -1,13 +1,11 @@
-import { path } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { expectList } from '../../api/shapes.js';
-import { asUnknown, CheckFailed, type CliError, DataError, NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { visible } from '../../format/visible.js';
-import { commandHere, commandToType, lines, optionToAdd } from '../../text/advice.js';
-import { joinFirst } from '../../text/first-few.js';
-import type { AllVhostsFlag } from '../flags/scripts.js';
-import type { Invocation } from '../invocation.js';
+import { asUnknown, CheckFailed, type CliError, DataError, NotPermitted } from '../errors.js';
+import { counted } from '../format/prose.js';
+import { visible } from '../format/visible.js';
+import { vhostsOfQueues } from '../queues/queue-places.js';
+import { commandHere, commandToType, lines, optionToAdd } from '../text/advice.js';
+import { joinFirst } from '../text/first-few.js';
+import type { AllVhostsFlag } from './flags/scripts.js';
+import type { Invocation } from './invocation.js';
 
 /** Says on stderr which virtual host has the queues that a command has not found. Resolves to the exit code. */
 export async function withQueueHints(
@@ -40,7 +38,7 @@ export async function withQueueHints(
 
 /** After a command has failed, names the virtual hosts that have its queue, if this one has not. */
 async function whereQueueIs(invocation: Invocation, queue: string): Promise<string | undefined> {
-  const found = await vhostsOfQueues(invocation, queue);
+  const found = await elsewhere(invocation, queue);
   const [first] = found;
   if (first === undefined) return undefined;
   const option = first.startsWith('-') ? commandHere([`--vhost=${first}`]) : optionToAdd('-p', first);
@@ -54,7 +52,7 @@ async function whereQueueIs(invocation: Invocation, queue: string): Promise<stri
 /** After an empty list, names the virtual hosts that have queues, if this one has none. */
 async function whereQueuesAre(invocation: Invocation): Promise<string | undefined> {
   const counts = new Map<string, number>();
-  for (const vhost of await vhostsOfQueues(invocation)) counts.set(vhost, (counts.get(vhost) ?? 0) + 1);
+  for (const vhost of await elsewhere(invocation)) counts.set(vhost, (counts.get(vhost) ?? 0) + 1);
   const fullest = [...counts].toSorted(([, one], [, other]) => other - one);
   if (fullest[0] === undefined) return undefined;
   const list = joinFirst(
@@ -63,21 +61,14 @@ async function whereQueuesAre(invocation: Invocation): Promise<string | undefine
   );
   return [
     `The virtual host "${invocation.input.flags.vhost}" has no queues, but ${list}.`,
-    `To list them: ${commandToType('list_queues', [], { p: fullest[0][0] })}`,
+    `To list them: ${commandToType('list_queues', [], { vhost: fullest[0][0] })}`,
   ]
     .map(visible)
     .join('\n');
 }
 
-/** The virtual host of each queue, or none if the command's own is among them. A hint is worth only a short wait. */
-async function vhostsOfQueues({ cluster, input }: Invocation, name?: string): Promise<readonly string[]> {
-  const query = { columns: 'vhost,name', disable_stats: true };
-  const queues = await cluster.api
-    .request('GET', path`queues`, { query, deadline: 3000 })
-    .then((answer) => expectList<Queue>(cluster.api, answer))
-    .catch(asUnknown);
-  const vhosts = (queues ?? []).flatMap((queue) =>
-    name === undefined || queue.name === name ? (queue.vhost ?? []) : [],
-  );
+/** Finds nothing if the command's own virtual host is among them, or if HTTP does not tell. */
+async function elsewhere({ cluster, input }: Invocation, name?: string): Promise<readonly string[]> {
+  const vhosts = (await vhostsOfQueues(cluster.api, name).catch(asUnknown)) ?? [];
   return vhosts.includes(String(input.flags.vhost)) ? [] : vhosts;
 }
