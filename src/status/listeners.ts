@@ -1,6 +1,5 @@
 import { tagHint } from '../api/errors.js';
 import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overview.js';
-import { whoAmI } from '../api/users.js';
 import type { Node } from '../cluster/cluster.js';
 import { NotOverHttp, NotPermitted } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -14,7 +13,7 @@ export async function localListeners({ api, name }: Node): Promise<readonly List
   if (listeners.length > 0) return listeners;
   if (await hasStatisticsDisabled(api))
     throw new NotOverHttp(`${name} has statistics disabled, so HTTP reports no listeners`);
-  throw new NotPermitted(`${name} does not report its listeners`, { hint: tagHint('monitoring', await whoAmI(api)) });
+  throw new NotPermitted(`${name} does not report its listeners`, { hint: tagHint('monitoring', 'USER') });
 }
 
 /** Like `localListeners`, but returns [] if HTTP lists none. For optional detail in an error message. */

@@ -74,7 +74,6 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     expect(error).toMatchObject({ exitCode: 69, message: expect.stringMatching(/: 1883, 5672$/) });
     const protocols = failed({ missing: 'mqtt', protocols: ['http', 'amqp'] });
     const answers = {
-      'GET whoami': { name: 'app', tags: ['management'] },
       'GET overview': {},
       'GET health/checks/protocol-listener/mqtt': protocols,
     };
