@@ -74,6 +74,7 @@ export const sweepFiles = [
   'hosts/mirrors-without-statistics.test.ts',
   'hosts/move-vhost/endings.test.ts',
   'hosts/move-vhost-guards.test.ts',
+  'hosts/move-vhost/foresight.test.ts',
   'hosts/move-vhost-old.test.ts',
   'hosts/moved-messages.test.ts',
   'hosts/named-cluster.test.ts',

@@ -15,10 +15,11 @@ import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { bindingText } from '../../queues/rules/routes.js';
 import { lacking } from '../../runs/vhosts/bindings.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { topicPermissionNeedsExchange } from '../../versions/refusals/field-types.js';
 import { type Broker, type CheckedKind, findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
 import type { Definitions } from './definitions.js';
 import { portableBinding } from './mqtt-sessions.js';
-import { compareSettings, fingerprintOf, isPolicy } from './settings.js';
+import { compareSettings, fingerprintOf, isPolicy, settingText } from './settings.js';
 
 export type Comparison = ReturnType<typeof compareDefinitions>;
 
@@ -62,23 +63,31 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
   const permitted = new Set(source.permissions.map(({ user }) => user));
   const users = source.users.filter((user) => permitted.has(user.name) && !tagsOf(user).includes('protected'));
   const userNames = new Set(users.map(({ name }) => name));
-  const settings = compareSettings(source, target, userNames);
+  const settings = compareSettings(source, target, userNames, (one) => {
+    if (one.kind !== 'topic-permission' || exists(one.name) || !topicPermissionNeedsExchange(target.version))
+      return false;
+    refused.push({ ...withoutExchange, object: settingText(one) });
+    return true;
+  });
   const writesOf = (key: keyof VhostPolicies, kind: PolicyKind) => {
     const after = byName(target[key]);
-    // The lowest goes first, so that no queue falls to it.
-    const removed = settings.changes
-      .flatMap((one) => (one.kind === kind && after.get(one.name)) || [])
-      .toSorted((one, other) => (one.priority ?? 0) - (other.priority ?? 0));
+    const removed = settings.changes.flatMap((one) => (one.kind === kind && after.get(one.name)) || []);
     const writes = [
       ...changed[key].map((policy) => ({ name: policy.name ?? '', policy })),
       ...removed.map((old) => ({ name: old.name ?? '', policy: mirroringOf(old, source) })),
     ]
       .filter(({ name, policy }) => canonicalJson(policy ?? null) !== canonicalJson(after.get(name) ?? null))
-      .map((write) => ({ ...write, kind, replaces: after.has(write.name) }));
+      .map((write) => ({
+        ...write,
+        kind,
+        replaces: after.has(write.name),
+        priority: (write.policy ?? after.get(write.name))?.priority ?? 0,
+      }));
     for (const { name, policy } of writes) policy ? after.set(name, policy) : after.delete(name);
     return { writes, after };
   };
   const [own, operators] = [writesOf('policies', 'policies'), writesOf('operatorPolicies', 'operator-policies')];
+  const policyWrites = [...own.writes, ...operators.writes];
   const granted = new Set(target.permissions.map(canonicalJson));
   const there = { users: byName(target.users), queues: byName(target.queues), exchanges: byName(target.exchanges) };
   const differs = (kind: 'queues' | 'exchanges', one: Fields, other: Fields | undefined) =>
@@ -94,7 +103,13 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
       queues: queues.filter(({ name }) => !there.queues.has(name)),
       bindings: missingBindings.filter(isBindable),
     },
-    policyWrites: [...own.writes, ...operators.writes],
+    /** In an order in which no queue falls to a lower policy in between: new ones, replaced ones, and then the removals. */
+    policyWrites: [
+      ...policyWrites
+        .filter(({ policy }) => policy)
+        .toSorted((one, other) => Number(one.replaces) - Number(other.replaces) || other.priority - one.priority),
+      ...policyWrites.filter(({ policy }) => !policy).toSorted((one, other) => one.priority - other.priority),
+    ],
     settings,
     /** For the record of the source, whose size is limited. The way back only names the settings beyond these. */
     handedOver: settings.shared
@@ -120,6 +135,14 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
     policiesAfter: { policies: [...own.after.values()], operatorPolicies: [...operators.after.values()] },
   };
 }
+
+const withoutExchange: Refusal = {
+  rule: 'topic-permission-exchange',
+  effect: 'refused',
+  problem:
+    'the exchange does not exist. Without that permission, the user may use every routing key once the exchange is declared',
+  remedy: 'Declare the exchange on the source first.',
+};
 
 /** False for a queue that belongs to a connection, the server, a plugin or a migration. */
 export const isCopied = ({ type, definition }: QueueFacts): boolean =>

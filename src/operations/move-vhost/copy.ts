@@ -66,17 +66,13 @@ async function lend(to: Side, before: Permission | undefined): Promise<void> {
 
 const hasOwnType = ({ vhost }: Definitions): boolean => ![undefined, 'undefined'].includes(vhost?.default_queue_type);
 
-/**
- * Policies come first, so that no queue is ever without its settings. A queue must not fall to a lower policy in
- * between, so new ones precede replaced ones, those of high priority the others, and the removals come last.
- */
+/** Policies come first, so that no queue is ever without its settings. */
 export async function copyPolicies(to: Side, { policyWrites, settings }: Comparison): Promise<void> {
   const { api, vhost } = to;
-  const writes = policyWrites
-    .flatMap(({ policy, ...write }) => (policy ? { ...write, ...withDefaults(policy) } : []))
-    .toSorted((one, other) => Number(one.replaces) - Number(other.replaces) || other.priority - one.priority);
-  for (const { name, kind, replaces, ...body } of writes) await putPolicy(api, vhost, name, body, kind);
-  for (const { name, kind } of policyWrites.filter(({ policy }) => !policy)) await deletePolicy(api, vhost, name, kind);
+  for (const { name, kind, policy } of policyWrites) {
+    const { name: _, ...body } = withDefaults(policy ?? {});
+    await (policy ? putPolicy(api, vhost, name, body, kind) : deletePolicy(api, vhost, name, kind));
+  }
   // The old limit could refuse the queues. The new one follows them.
   if (settings.changes.some(({ kind, name, replaces }) => kind === 'limit' && name === 'max-queues' && replaces))
     await setLimit(to, 'max-queues', undefined);

@@ -18,7 +18,12 @@ export interface Setting {
   readonly value: unknown;
 }
 
-export function compareSettings(source: Definitions, target: Definitions, users: ReadonlySet<string | undefined>) {
+export function compareSettings(
+  source: Definitions,
+  target: Definitions,
+  users: ReadonlySet<string | undefined>,
+  isRefused: (setting: Setting) => boolean,
+) {
   const isHosted = source.isHosted || target.isHosted;
   const [wanted, present] = [settingsOf(source, users, isHosted), settingsOf(target, users, isHosted)];
   const differences = [...new Map([...present, ...wanted])].flatMap(([id, setting]) => {
@@ -30,7 +35,9 @@ export function compareSettings(source: Definitions, target: Definitions, users:
     const isCopied =
       setting.kind === 'user-limit'
         ? hasFeature(target.version, 'user_limits') && !target.usersElsewhere?.has(setting.user) && (!old || isOurs)
-        : value !== undefined || isOurs;
+        : value === undefined
+          ? isOurs
+          : !isRefused(setting);
     return { ...setting, value, replaces: old !== undefined, isCopied };
   });
   const kept = differences.filter(({ isCopied }) => !isCopied);
