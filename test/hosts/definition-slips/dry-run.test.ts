@@ -52,6 +52,7 @@ function slipTests(lab: () => Lab): void {
     let unsure = 0;
     const exported = async (kind: string) =>
       ((await http('GET', 'definitions')) as Record<string, object[]>)[kind]?.map((one) => JSON.stringify(one)) ?? [];
+    await http('DELETE', `vhosts/${vhost}`).catch(() => host.reset());
     await http('POST', 'definitions', sceneOf(vhost));
     for (const [number, { title, kind, file }] of chosen.entries()) {
       const body = file(`${vhost}-${number}`);
@@ -73,12 +74,13 @@ function slipTests(lab: () => Lab): void {
         (error: Error) => `refused: ${error.message}`,
       );
       if (!actual.startsWith(predicted)) wrong.push(`${title}: not ${predicted}, but ${actual.slice(0, 200)}`);
-      const isBroken = (await exported(kind).catch(() => undefined)) === undefined;
-      if (isBroken) await host.reset();
+      if ((await exported(kind).catch(() => undefined)) === undefined) {
+        await host.reset();
+        await http('POST', 'definitions', sceneOf(vhost));
+      }
       // A virtual host has only one object of limits, and one that is already there looks skipped.
-      else if (title.startsWith('parameters/limits') && actual === 'imported') await http('DELETE', `vhosts/${vhost}`);
-      else continue;
-      await http('POST', 'definitions', sceneOf(vhost));
+      if (title.startsWith('parameters/limits') && actual === 'imported')
+        await http('DELETE', `parameters/vhost-limits/${vhost}/limits`);
     }
     expect(wrong).toEqual([]);
     expect(unsure).toBeLessThan(count / 6);
