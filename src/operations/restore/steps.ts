@@ -9,7 +9,7 @@ import { CheckFailed } from '../../errors.js';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
-import { findingOf, isAccepted } from '../../runs/engine/consent.js';
+import { consentTo, isAccepted } from '../../runs/engine/consent.js';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
 import { readingFile, writingFile } from '../../system/file-error.js';
 import type { RestorePart, RestorePlan } from './options.js';
@@ -92,13 +92,10 @@ function importStep(): Step<RestoreFacts> {
 async function demandHarmlessPolicies(engine: NodeContext['engine'], objects: DefinedObjects): Promise<void> {
   const [blocker] = await importedPolicyVerdicts(engine.cluster, objects);
   if (blocker === undefined) return;
-  const findings = blocker.objects?.map(({ vhost, name }) => `the restored policies limit queue ${name} in ${vhost}`);
-  const accept = {
-    override: 'message-loss',
-    findings: findings ?? [findingOf(blocker)],
-    lead: 'To import them anyway',
-  };
-  if (!isAccepted(engine, accept)) throw new CheckFailed(blocker.problem, { hint: blocker.advice, accept });
+  const consent = consentTo([blocker]);
+  if (consent !== undefined && isAccepted(engine, consent)) return;
+  const accept = consent && { ...consent, lead: 'To import them anyway' };
+  throw new CheckFailed(blocker.problem, { hint: blocker.advice, accept });
 }
 
 function restoreFilesStep(): Step<RestoreFacts> {
