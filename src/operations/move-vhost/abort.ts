@@ -69,7 +69,7 @@ async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: b
   if (answer === undefined && closed && !opened && !isCurrent && !isVouchedFor && (await mayBeOutdated(source)))
     throw refusal(
       `${to} does not say whether it serves ${vhost}`,
-      `The move had almost finished, and after a partition of ${from} its record can be outdated. Repeat the abort when ${to} answers.`,
+      `The move had almost finished, and after a partition of ${from} its record can be outdated.`,
       {
         override: 'lost-changes',
         findings: [],
@@ -108,11 +108,7 @@ export async function abortMove(source: Side, openCluster: OpenCluster, isCurren
         : `If ${to} is lost for good, end it without that cluster`;
     if (!allowsUnreachedNode(source.engine))
       throw new CheckFailed(`${standing}: ${error.message}`, {
-        hint: lines(
-          back,
-          error.hint,
-          `The run is still open. Mend the cause, and then: ${source.engine.commands().abort}`,
-        ),
+        hint: lines(back, error.hint),
         accept: { override: 'unreached-node', findings: [], lead },
         cause: error,
       });
@@ -131,6 +127,9 @@ export async function abortMove(source: Side, openCluster: OpenCluster, isCurren
     };
   }
 }
+
+const uncompared =
+  'The counts could not be compared. After a fault, some messages may be there twice. If a node has restarted, it has dropped the non-persistent ones.';
 
 const restText = (to: string): string =>
   `Do not purge the queues on ${to}: a later move with --allow-queued-messages keeps their messages.`;
@@ -218,9 +217,7 @@ async function returnMessages(source: Side, target: Side, isRepeated: boolean): 
   return {
     message: `${from} serves ${vhost}, and got ${counted(transfer.total, 'message')} back${isRepeated ? ' in this attempt' : ''}`,
     hint: lines(
-      (balance ??
-        'The counts could not be compared. After a fault, some messages may be there twice. If a node has restarted, it has dropped the non-persistent ones.') ||
-        undefined,
+      balance === undefined ? uncompared : balance || undefined,
       mixed.length > 0 && `In these queues, the returned messages may now follow newer ones: ${joinNames(mixed)}`,
       shared.length > 0 &&
         `${to} keeps the first messages of these queues, as many as it had before the run: ${joinNames(shared)}`,

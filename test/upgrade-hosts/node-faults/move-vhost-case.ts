@@ -142,8 +142,12 @@ export class MoveCase {
     if (this.#ending === 'undone') {
       const hasLock = async () => (await scene.names('global-parameters')).includes('rabbitctl_lock');
       await until('the lock to come back', hasLock, { seconds: 90, every: 1000 });
-      await sleep(10_000);
-      said = await terminal.type('rabbitctl -C blue move-vhost abort --take-over');
+      const abort = 'rabbitctl -C blue move-vhost abort --take-over';
+      await this.#green.witness.stopBroker();
+      const refusesBlindly = async () => (await terminal.type(abort)).text.includes('does not say whether it serves');
+      await until('the abort to refuse while green is down', refusesBlindly, { seconds: 60, every: 3000 });
+      await this.#green.witness.startBroker();
+      said = await terminal.type(abort);
       assert.match(said.text, /the two records disagree/);
     }
     for (let tries = 0; !isOver(said); tries++) {
