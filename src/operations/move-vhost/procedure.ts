@@ -77,7 +77,10 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     if (maxOutage !== undefined && !engine.signal.aborted && hook !== 'done') {
       const cause = timeUp.signal.aborted ? `the outage has reached ${duration(maxOutage)}` : (error as Error).message;
       source.warn(`aborting, because ${cause}`);
-      const words = await abortMove(await openSource(engine), openCluster, target !== undefined);
+      const words = await abortMove(await openSource(engine), openCluster, target !== undefined).catch((failure) => {
+        // A pause would offer that for `resume`, which refuses a run that is partly aborted.
+        throw failure instanceof CliError ? Object.assign(failure, { accept: undefined }) : failure;
+      });
       return { ...words, outcome: 'aborted', message: `the run was aborted, because ${cause}; ${words.message}` };
     }
     if (isOpen) await letOwnClientsIn(target);
