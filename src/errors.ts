@@ -118,6 +118,11 @@ export class FileError extends CliError {
   readonly defaultExitCode = 74;
 }
 
+/** This machine has run out of memory, file descriptors, processes or ports. It says nothing about a node. */
+export class LocalFailure extends CliError {
+  readonly defaultExitCode = 71;
+}
+
 /** A bug that rabbitctl detected in itself. */
 export class Defect extends CliError {
   readonly defaultExitCode = 70;

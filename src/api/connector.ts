@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream';
 import { Client, errors } from 'undici';
 import { onAbort } from '../async/on-abort.js';
 import { CliError } from '../errors.js';
+import { localFailure } from '../system/local-failure.js';
 import { usesContainers } from '../text/advice.js';
 import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
 import { ApiUnavailable } from './errors.js';
@@ -113,7 +114,8 @@ async function connectToProxy({ endpoint: proxy }: HttpProxy, target: Endpoint, 
     const socket = await connectTcp(proxy, signal);
     return proxy.secure ? await (await loadTlsUpgrade(proxy, {}))(socket, signal) : socket;
   } catch (error) {
-    throw error instanceof CliError || signal.aborted ? error : proxyUnreachableError(proxy, target, error);
+    if (error instanceof CliError || signal.aborted) throw error;
+    throw localFailure(error) ?? proxyUnreachableError(proxy, target, error);
   }
 }
 

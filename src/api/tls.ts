@@ -10,6 +10,7 @@ import {
   type SecureContext,
 } from 'node:tls';
 import { ConfigError } from '../errors.js';
+import { throwIfLocal } from '../system/local-failure.js';
 import { decodeAsciiFormat } from '../text/text-lines.js';
 import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { waitUntilConnected } from './connector.js';
@@ -92,6 +93,7 @@ async function readPem(kind: string, file: string | undefined): Promise<string |
   try {
     text = decodeAsciiFormat(await readFile(file));
   } catch (error) {
+    throwIfLocal(error);
     throw new ConfigError(`the ${kind} ${file} cannot be read`, {
       hint: error instanceof Error ? error.message : String(error),
       cause: error,

@@ -1,4 +1,5 @@
 import { CliError } from '../errors.js';
+import { localFailure } from '../system/local-failure.js';
 import { commandOnMachine, usesContainers } from '../text/advice.js';
 import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
 import { ApiUnavailable, type UnavailableReason } from './errors.js';
@@ -6,6 +7,8 @@ import { ApiUnavailable, type UnavailableReason } from './errors.js';
 /** Explains a request that connected but got no response. It may still have taken effect. */
 export function explainRequestError(error: unknown, endpoint: Endpoint, settings: HttpConnectionSettings): Error {
   if (error instanceof CliError) return error;
+  const local = localFailure(error);
+  if (local !== undefined) return local;
   const where = hostAndPort(endpoint);
   const { code, name, message, data } = (error ?? {}) as Record<string, unknown>;
   const codeText = typeof code === 'string' ? code : '';
@@ -41,7 +44,7 @@ export function explainRequestError(error: unknown, endpoint: Endpoint, settings
 /** Explains a failure after the status arrived: a broken connection or a truncated compressed stream. */
 export function explainBodyError(error: unknown, endpoint: Endpoint): Error {
   if (error instanceof CliError) return error;
-  return truncatedError(endpoint, error);
+  return localFailure(error) ?? truncatedError(endpoint, error);
 }
 
 export function truncatedError(endpoint: Endpoint, cause?: unknown): ApiUnavailable {
@@ -104,6 +107,8 @@ export function notJsonError(endpoint: Endpoint, text: string, request: string):
 /** Turns a connection failure into an actionable error. A CliError, such as the tunnel's, passes unchanged. */
 export function explainConnectError(error: unknown, endpoint: Endpoint, settings: HttpConnectionSettings): Error {
   if (error instanceof CliError) return error;
+  const local = localFailure(error);
+  if (local !== undefined) return local;
   const { code, message } = errorDetails(error);
   const unavailable = (why: UnavailableReason, text: string, hint: string) =>
     new ApiUnavailable(why, text, { reached: false, hint, cause: error });

@@ -1,6 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import tls from 'node:tls';
+import { throwIfLocal } from '../system/local-failure.js';
 import { isWindows } from '../system/platform.js';
 
 /** The bundles of Debian and Alpine, Red Hat, Fedora, SUSE, and of macOS and the BSDs. */
@@ -23,7 +24,7 @@ export async function trustedCas(env: NodeJS.ProcessEnv = process.env, windows =
   const named = [env.SSL_CERT_FILE, env.CURL_CA_BUNDLE, env.NODE_EXTRA_CA_CERTS].flatMap((file) => file || []);
   // On Windows, any user could create C:\etc.
   const files = [...named, ...inDirectories.flat(), ...(windows ? [] : systemBundles)];
-  const texts = await Promise.all(files.map((file) => readFile(file, 'latin1').catch(() => '')));
+  const texts = await Promise.all(files.map((file) => readFile(file, 'latin1').catch(asEmpty)));
   const found = [...texts, ...runtimeCas('default'), ...(windows ? runtimeCas('system') : [])].flatMap(
     (text) => text.match(certificatePattern) ?? [],
   );
@@ -40,4 +41,9 @@ const certificatePattern = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]+-----EN
 async function hashedFiles(directory: string): Promise<readonly string[]> {
   const names = await readdir(directory).catch(() => []);
   return names.filter((name) => /^[\da-f]{8}\.\d+$/.test(name)).map((name) => join(directory, name));
+}
+
+function asEmpty(error: unknown): string {
+  throwIfLocal(error);
+  return '';
 }

@@ -1,9 +1,11 @@
+import { writeSync } from 'node:fs';
 import { targetHint } from '../config/node-settings.js';
 import type { Settings } from '../config/settings.js';
 import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { wantsColour } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import { unhandledFileError } from '../system/file-error.js';
+import { localFailure } from '../system/local-failure.js';
 import { isWindows } from '../system/platform.js';
 import { changedJsonHint } from '../system/windows-words.js';
 import type { Needs } from './command.js';
@@ -22,7 +24,8 @@ export async function reportFailure(
   argv: readonly string[],
   node?: string,
 ): Promise<number> {
-  const error = withQuotingHint(unhandledFileError(thrown) ?? thrown, argv);
+  const unexplained = thrown instanceof CliError ? undefined : localFailure(thrown);
+  const error = withQuotingHint(unhandledFileError(thrown) ?? unexplained ?? thrown, argv);
   // Words after `--` are arguments, even if they look like options.
   const options = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   const output =
@@ -46,6 +49,17 @@ export async function reportFailure(
   });
   proc.stderr.write(json ? text : folded(text, proc.stderr));
   return exitCode(error, json);
+}
+
+/**
+ * For an exception that nothing catches, as in a library's own start. If this machine has run out of something, says so
+ * and ends the process. Node.js would print a stack trace and exit with 1, which is the warning of `health`.
+ */
+export function exitOnLocalFailure(thrown: unknown): void {
+  const error = localFailure(thrown);
+  if (error === undefined) return;
+  writeSync(2, `Error: ${error.message}\n${error.hint?.replace(/^/gm, '  ')}\n`);
+  process.exit(error.exitCode);
 }
 
 /** Changed JSON fails in many ways: a space splits it into two arguments, or a parser here or on the node refuses it. */

@@ -6,7 +6,7 @@ import { skipCurrentDirectory } from '../system/platform.js';
 import { unescapedWords } from '../system/windows-words.js';
 import { isTopic, splitCommandLine } from './bridge.js';
 import { type CommandTable, commandsOfTool, createCommandTable, findCommand, toolNamed } from './command-table.js';
-import { reportFailure } from './failure.js';
+import { exitOnLocalFailure, reportFailure } from './failure.js';
 import { type CliProcess, overrideProcess } from './process.js';
 import { invokedTool, programPath, typedWords } from './program.js';
 
@@ -137,6 +137,7 @@ async function helpText(
 /** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
 export async function start(config: Config): Promise<void> {
   const outputError = catchWriteErrors();
+  process.on('uncaughtExceptionMonitor', exitOnLocalFailure);
   if (invokedTool() !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
   const interruption = new AbortController();
   const onSignal = () => interruption.abort();

@@ -4,6 +4,7 @@ import type { Settings } from '../config/settings.js';
 import {
   CliError,
   DataError,
+  LocalFailure,
   NotOverHttp,
   NotPermitted,
   OutputWithheld,
@@ -150,6 +151,7 @@ export type NodeToolFailure = readonly [node: string, failure: unknown];
 export function combineFailures(httpError: unknown, failures: readonly NodeToolFailure[]): unknown {
   const [node, failure] = failures.at(-1) ?? [];
   if (!(failure instanceof CliError) || !(httpError instanceof CliError)) return failure;
+  if (failure instanceof LocalFailure && httpError instanceof NotOverHttp) return failure;
   const several = failures.length > 1;
   const toolOnlyMessage = several
     ? 'this command needs the node tool, which could not be run on any node'

@@ -25,6 +25,7 @@ import { type Paint, painter, type StreamColours } from '../format/colours.js';
 import { folded } from '../format/prose.js';
 import type { Result } from '../format/result.js';
 import { visible, visibleJson } from '../format/visible.js';
+import { unlessLocalFailure } from '../system/local-failure.js';
 import { commandToType, lines } from '../text/advice.js';
 import { hideInReport } from '../text/hide-secrets.js';
 import { checkAlarmThreshold, checkBroker, checkTlsListeners } from './broker-branch.js';
@@ -47,7 +48,7 @@ export function runDoctor({ cluster, settings, args, outputFormat, colour }: Doc
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
-      const nodes = hideInReport(await examine(cluster, settings, args.nodes));
+      const nodes = hideInReport(await unlessLocalFailure(() => examine(cluster, settings, args.nodes)));
       const json = () => visibleJson(JSON.stringify(doctorJson(nodes), null, 2));
       await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;

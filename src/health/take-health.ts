@@ -35,6 +35,7 @@ import { addressOfCluster } from '../cluster/load-balancer.js';
 import type { GivenUp } from '../cluster/runs/given-up.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
+import { unlessLocalFailure } from '../system/local-failure.js';
 import { factsForCauses, withCauses } from './causes.js';
 import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
 import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.js';
@@ -80,7 +81,8 @@ export interface HealthOptions {
 
 /**
  * Queries all nodes in parallel and changes nothing. A node that does not answer becomes a finding.
- * Throws NotPermitted if every node refuses access, ProxyFailed if the proxy lets no request through, and errors for invalid settings.
+ * Throws NotPermitted if every node refuses access, ProxyFailed if the proxy lets no request through, LocalFailure,
+ * and errors for invalid settings.
  */
 export async function takeHealth(cluster: Cluster, options: HealthOptions): Promise<HealthReport> {
   const entry = addressOfCluster(cluster);
@@ -88,7 +90,11 @@ export async function takeHealth(cluster: Cluster, options: HealthOptions): Prom
 }
 
 /** Like `takeHealth`, for a caller that knows the nodes and the result of `addressOfCluster`. */
-export async function checkNodes(
+export function checkNodes(...given: Parameters<typeof judgeNodes>): Promise<HealthReport> {
+  return unlessLocalFailure(() => judgeNodes(...given));
+}
+
+async function judgeNodes(
   cluster: Cluster,
   known: readonly Node[],
   entry: ManagementApi | undefined,
@@ -130,7 +136,7 @@ export async function checkNodes(
   const record = recorded ?? givenUpOnMachines(facts);
   // While the survivor is down, the checks may have judged the second cluster of the nodes that it gave up.
   if (answering(nodes).some(({ name }) => record?.nodes.includes(name)))
-    return checkNodes(cluster, known, entry, options, record);
+    return judgeNodes(cluster, known, entry, options, record);
   const [repair] = facts.flatMap(({ machine }) => (machine?.repair ? runUnderWay(machine.repair) : []));
   const explained = diagnoses ? await withCauses(found, snapshot, facts, skip) : found;
   const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];

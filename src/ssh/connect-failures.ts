@@ -1,4 +1,5 @@
 import { CliError, ConfigError, type ErrorFacts, Interrupted, NotPermitted, Unavailable } from '../errors.js';
+import { localFailure } from '../system/local-failure.js';
 import { commandHere } from '../text/advice.js';
 import type { ResolvedHost } from './ssh-config.js';
 
@@ -28,6 +29,8 @@ export class SilentMachine extends Unavailable {
 /** Turns a connection error of Node or ssh2 into a user-facing error. Only its message is shown. */
 export function explainConnectError(error: unknown, host: ResolvedHost): CliError {
   if (error instanceof CliError) return error; // already explained
+  const local = localFailure(error);
+  if (local !== undefined) return local;
   const { code, message, level } = error as { code?: unknown; message: string; level?: string };
   const address = `${host.hostname}:${host.port}`;
   const fail = (text: string, hint: string, Kind = Unavailable) =>

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { throwIfLocal } from '../system/local-failure.js';
 import { decodeAsciiFormat } from '../text/text-lines.js';
 import { type AgentKey, listAgentKeys, StringReader } from './agent-keys.js';
 import type { ResolvedHost } from './ssh-config.js';
@@ -87,6 +88,7 @@ export async function readKeyFiles(
 async function readKeyFile(path: string, skip: (path: string, reason: string) => void): Promise<KeyFile | undefined> {
   const publicKeyText = await readFile(`${path}.pub`).then(decodeAsciiFormat, () => '');
   const content = await readFile(path).then(decodeAsciiFormat, (error: NodeJS.ErrnoException) => {
+    throwIfLocal(error);
     skip(path, error.code === 'ENOENT' ? 'no such file' : (error.code ?? error.message));
     return '';
   });

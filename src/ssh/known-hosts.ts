@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { ConfigError } from '../errors.js';
+import { throwIfLocal } from '../system/local-failure.js';
 import { decodeAsciiFormat } from '../text/text-lines.js';
 
 /** One usable line of a known_hosts file. */
@@ -123,6 +124,7 @@ async function readIfExists(file: string): Promise<string> {
     const code = (error as NodeJS.ErrnoException).code;
     if (code === 'ENOENT' || code === 'ENOTDIR') return '';
     // Do not skip the file: it may hold a revoked or different key.
+    throwIfLocal(error);
     throw new ConfigError(`cannot read ${file}: ${code}`, { cause: error });
   }
 }

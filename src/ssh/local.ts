@@ -3,6 +3,7 @@ import { connect as connectTcp } from 'node:net';
 import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { ConfigError, MissingNodeTool, Unavailable } from '../errors.js';
+import { localFailure } from '../system/local-failure.js';
 import { isWindows, programFile } from '../system/platform.js';
 import type { Launch } from '../system/windows-program.js';
 import { commandTooLong } from '../text/quote.js';
@@ -144,5 +145,5 @@ function spawnFailureOutput(error: unknown, [program = '']: readonly string[], {
   if (code === 'EACCES') return { stdout: '', stderr: `${stderr}\n`, code: 126 };
   if (code === 'ENOENT')
     return { stdout: '', stderr: `${stderr}${cwd ? ` (or no directory ${cwd})` : ''}\n`, code: 127 };
-  throw new ConfigError(`${program} cannot be started: ${code}`, { cause: error });
+  throw localFailure(error) ?? new ConfigError(`${program} cannot be started: ${code}`, { cause: error });
 }

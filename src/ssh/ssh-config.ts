@@ -5,6 +5,7 @@ import { hostname as localHostname } from 'node:os';
 import { promisify } from 'node:util';
 import { ConfigError, Interrupted } from '../errors.js';
 import { accountHome, accountId, accountName } from '../system/account.js';
+import { localFailure } from '../system/local-failure.js';
 import { isWindows, programFile } from '../system/platform.js';
 import { commandHere } from '../text/advice.js';
 import type { SshSettings } from './host.js';
@@ -145,10 +146,13 @@ async function readSshConfig(settings: SshSettings, signal?: AbortSignal): Promi
     if (code === 'ENOENT') return new Map();
     if (stderr?.includes('No user exists for uid')) return optionsWithoutAccount(settings);
     if (signal?.aborted) throw new Interrupted(`the login to ${settings.host} was aborted`, { cause: error });
-    throw new ConfigError(`ssh cannot read its configuration for ${settings.host}`, {
-      hint: stderr?.trim() || `Try: ${commandHere(['ssh', '-G', settings.host])}`,
-      cause: error,
-    });
+    throw (
+      localFailure(error) ??
+      new ConfigError(`ssh cannot read its configuration for ${settings.host}`, {
+        hint: stderr?.trim() || `Try: ${commandHere(['ssh', '-G', settings.host])}`,
+        cause: error,
+      })
+    );
   }
 }
 

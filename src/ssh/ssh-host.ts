@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
+import { requireWebAssemblyMemory } from '../system/local-failure.js';
 import { isWindows, programFile } from '../system/platform.js';
 import { decodeAsciiFormat } from '../text/text-lines.js';
 import { listAgentKeys } from './agent-keys.js';
@@ -90,6 +91,7 @@ class SshHost implements Host {
     const checking = routeNeedsOpenSsh(this.#settings, resolved, signal);
     const reason = await untilAborted(checking, signal, () => loginAborted(resolved));
     if (reason !== undefined) return this.#openSsh(reason);
+    requireWebAssemblyMemory();
     const [{ RemoteHost }, { connectHost }] = await Promise.all([import('./remote-host.js'), import('./jump.js')]);
     const logIn = (lifetime: AbortSignal) => connectHost(this.#settings, resolved, lifetime);
     const aborted = () => loginAborted(resolved);

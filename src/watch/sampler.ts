@@ -5,6 +5,7 @@ import { onAbort } from '../async/on-abort.js';
 import { hiddenVhosts } from '../checks/facts/missing-data.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
+import { unlessLocalFailure } from '../system/local-failure.js';
 import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.js';
 import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
 import { queueGaps, statisticsGaps } from './gaps.js';
@@ -76,7 +77,9 @@ export class Sampler {
   /** Takes one record, for a caller with its own schedule. Throws like `records`. */
   async next(): Promise<WatchRecord> {
     if (this.#probes.length === 0) await this.#findNodes();
-    this.#last = await this.#sample(new Date(this.#options.clock.now()).toISOString());
+    const sample = () => this.#sample(new Date(this.#options.clock.now()).toISOString());
+    // A recording goes on through a later shortage on this machine, and gives it as the reason for each gap.
+    this.#last = await (this.#last === undefined ? unlessLocalFailure(sample) : sample());
     return this.#last;
   }
 

@@ -2,7 +2,7 @@ import ts from 'typescript';
 import { expect, it } from 'vitest';
 import { parsed, sourceFiles } from './source-imports.js';
 
-it('src calls process.exit, which cuts piped output, only after a signal', () => {
+it('src calls process.exit, which cuts piped output, only after a signal or a crash', () => {
   const bad = sourceFiles().flatMap((file) => {
     const found: string[] = [];
     const visit = (node: ts.Node): void => {
@@ -13,5 +13,5 @@ it('src calls process.exit, which cuts piped output, only after a signal', () =>
     visit(parsed(file));
     return found;
   });
-  expect([...new Set(bad)]).toEqual(['src/cli/watchdog.ts: process.exit']);
+  expect([...new Set(bad)]).toEqual(['src/cli/failure.ts: process.exit', 'src/cli/watchdog.ts: process.exit']);
 });

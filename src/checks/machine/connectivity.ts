@@ -8,6 +8,7 @@ import type { Node } from '../../cluster/cluster.js';
 import { headOf, hostOf } from '../../config/addresses.js';
 import type { NodeSettings } from '../../config/settings.js';
 import { type CliError, NotPermitted, Unavailable } from '../../errors.js';
+import { localFailure } from '../../system/local-failure.js';
 import { commandToType } from '../../text/advice.js';
 import { compareVersions } from '../../versions/capabilities.js';
 import { attempt, type Branch, type DoctorItem, failure, ok, skipped, warning } from '../doctor-item.js';
@@ -63,10 +64,13 @@ async function resolveHost(hostname: string): Promise<string> {
   try {
     return (await lookup(hostname)).address;
   } catch (cause) {
-    throw new Unavailable(`${hostname} does not resolve here`, {
-      hint: 'Put it into DNS or /etc/hosts of this machine, or give the address: [clusters.NAME.node."NODE"] api = { url = "…" }',
-      cause,
-    });
+    throw (
+      localFailure(cause) ??
+      new Unavailable(`${hostname} does not resolve here`, {
+        hint: 'Put it into DNS or /etc/hosts of this machine, or give the address: [clusters.NAME.node."NODE"] api = { url = "…" }',
+        cause,
+      })
+    );
   }
 }
 
@@ -82,6 +86,10 @@ function probePort(host: string, port: number): Promise<true> {
       resolve(true);
     });
     socket.once('timeout', () => end('no answer in 5 s', 'A firewall drops the connection, or the machine is off.'));
+    socket.once('error', (error) => {
+      const local = localFailure(error);
+      if (local !== undefined) reject(local);
+    });
     socket.once('error', ({ message }) =>
       /ECONNREFUSED/.test(message)
         ? end(

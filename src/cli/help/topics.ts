@@ -105,6 +105,7 @@ export const exitCodes: readonly (readonly [string, string])[] = [
   ['67', 'no such user'],
   ['69', 'a node is unavailable, the broker refused the request, or a check failed'],
   ['70', 'the object already exists (as in rabbitmqctl), or a bug in rabbitctl'],
+  ['71', 'this machine has run out of memory, file descriptors, processes or ports'],
   ['73', 'a local file or directory cannot be created'],
   ['74', 'a local file cannot be written: the disk is full or failing'],
   ['75', 'timed out, locked by another run, or a run is paused'],

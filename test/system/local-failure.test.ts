@@ -1,0 +1,61 @@
+import { describe, expect, it } from 'vitest';
+import { parseEndpoint } from '../../src/api/api-settings.js';
+import { explainConnectError, explainRequestError } from '../../src/api/transport-errors.js';
+import { LocalFailure, Unavailable } from '../../src/errors.js';
+import { localFailure, unlessLocalFailure } from '../../src/system/local-failure.js';
+import { broker } from '../cli/broker.js';
+import { tryRun } from '../lab/child-process.js';
+import { program, programArgv } from '../program.js';
+
+const system = (code: string, syscall = 'connect', address = '192.0.2.1') =>
+  Object.assign(new Error(`${syscall} ${code}`), { code, syscall, address });
+
+it.each([
+  [system('EMFILE'), 'file descriptors'],
+  [system('ENFILE', 'open'), 'file descriptors'],
+  [system('ENOMEM', 'spawn ssh'), 'memory'],
+  [system('ENOBUFS'), 'memory'],
+  [system('EAGAIN', 'spawn ssh'), 'another process'],
+  [system('EADDRNOTAVAIL'), 'local port'],
+  [new AggregateError([system('ECONNREFUSED', 'connect', '::1'), system('EADDRNOTAVAIL')]), 'local port'],
+  [new Error('wrapped', { cause: system('EMFILE') }), 'file descriptors'],
+  [new RangeError('WebAssembly.instantiate(): Out of memory: wasm memory'), 'address space'],
+])('does not blame the node for %s', (error, cause) => {
+  for (const explain of [explainConnectError, explainRequestError]) {
+    const explained = explain(error, parseEndpoint('http://mq1:15672'), {});
+    expect(explained).toBeInstanceOf(LocalFailure);
+    expect(explained.message).toContain(cause);
+  }
+});
+
+it.each([
+  system('ECONNREFUSED'),
+  system('EAGAIN', 'read'),
+  system('EADDRNOTAVAIL', 'bind'),
+  new AggregateError([system('EADDRNOTAVAIL', 'connect', '::1'), system('ECONNREFUSED')]),
+  new Unavailable('the server said: WebAssembly.instantiate(): Out of memory'),
+])('does not take %s for a shortage on this machine', (error) => {
+  expect(localFailure(error)).toBeUndefined();
+});
+
+it('discards a verdict during which this machine ran out of something, but not the next one', async () => {
+  const judge = async () => (localFailure(system('EMFILE')) === undefined ? 'ok' : 'critical');
+  await expect(unlessLocalFailure(judge)).rejects.toBeInstanceOf(LocalFailure);
+  expect(await unlessLocalFailure(async () => 'ok')).toBe('ok');
+});
+
+describe.runIf(process.platform === 'linux' && program.endsWith('.js'))('under ulimit -v', () => {
+  it.each([
+    [['list_users'], 71],
+    [['health'], 71],
+    [['health', '--nagios'], 3],
+  ])('%j names the limit', async (words, code) => {
+    const { url } = await broker();
+    const argv = programArgv(['--config', '/dev/null', '--url', url, '--api-only', ...words]);
+    const ran = await tryRun(['sh', '-c', 'ulimit -v 4000000; exec "$@"', 'sh', ...argv], {
+      env: { PATH: process.env.PATH },
+    });
+    expect(ran.code).toBe(code);
+    expect(ran.stdout + ran.stderr).toMatch(/^[^\n]*on this machine: its address space is limited\n/);
+  });
+});
