@@ -110,6 +110,11 @@ export class CheckFailed extends CliError {
   readonly defaultExitCode = 69;
 }
 
+/** A failed check whose message is the node tool's report, which no `Error:` precedes. */
+export class CheckReport extends CheckFailed {
+  override readonly name = 'CheckFailed';
+}
+
 /** A remote command succeeded, but sudo mixed text into its stdout. */
 export class OutputWithheld extends CheckFailed {}
 

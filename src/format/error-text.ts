@@ -1,4 +1,4 @@
-import { CliError } from '../errors.js';
+import { CheckReport, CliError } from '../errors.js';
 import { hideInReport } from '../text/hide-secrets.js';
 import { type Paint, painter } from './colours.js';
 import type { Properties } from './erlang/term.js';
@@ -20,7 +20,9 @@ export interface ErrorTextOptions {
 export function errorText(error: unknown, options: ErrorTextOptions): string {
   const facts = errorFields(error, options);
   if (options.json) return `${jsonText({ result: 'error', ...facts, ...detailsOf(error) })}\n`;
-  return formatAsText(facts, painter(options.colour), options.terminal ? visibleLines : (text) => text);
+  const paint = painter(options.colour);
+  const lead = error instanceof CheckReport ? '' : `${paint('Error:', 'bad')} `;
+  return formatAsText(lead, facts, paint, options.terminal ? visibleLines : (text) => text);
 }
 
 /** Any exception other than a CliError is a bug in rabbitctl. */
@@ -55,10 +57,15 @@ const detailsOf = (error: unknown): Properties =>
 const bugHint = ({ stack }: ErrorTextOptions): string =>
   `This is a bug in rabbitctl${stack ? '' : '; --print-stacktrace shows the stack trace'}`;
 
-function formatAsText({ message, hint, stack }: ErrorFields, paint: Paint, sanitize: (text: string) => string): string {
+function formatAsText(
+  lead: string,
+  { message, hint, stack }: ErrorFields,
+  paint: Paint,
+  sanitize: (text: string) => string,
+): string {
   // A silent check reports failure only through its exit code.
   if (message === '') return '';
-  const lines = [`${paint('Error:', 'bad')} ${sanitize(message)}`];
+  const lines = [`${lead}${sanitize(message)}`];
   if (hint !== undefined)
     lines.push(
       ...sanitize(hint)

@@ -4,7 +4,7 @@ import type { ManagementApi, Path } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
-import { CheckFailed, NotFound, NotOverHttp } from '../errors.js';
+import { CheckFailed, CheckReport, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import type { Alarm } from './cluster-status.js';
 
@@ -42,7 +42,7 @@ export function endangeredQueuesError(
   { effect, message, silent }: { readonly effect: string; readonly message: string; readonly silent: boolean },
 ): CheckFailed {
   const lines = (Array.isArray(queues) ? queues : []).map((queue) => `${asRecord(queue).readable_name} ${effect}`);
-  return new CheckFailed(silent ? '' : lines.join('\n') || message, { node: node.name, details: { message, queues } });
+  return new CheckReport(silent ? '' : lines.join('\n') || message, { node: node.name, details: { message, queues } });
 }
 
 /** `seconds` is the timeout; `lacks` completes "HTTP has no …". */
