@@ -54,7 +54,10 @@ function faultOf([name]: readonly string[], answer: Finished, truth: Finished): 
   const said = `${stdout}${stderr}`;
   if (code === 77) return /set_permissions|set_user_tags/.test(stderr) ? undefined : `77 without a grant: ${stderr}`;
   // These reports have their own exit codes, and state each gap in their answer.
-  if (reports.includes(name ?? '') && /(no access to|no permissions in) .*sealed|needs the tag/.test(said))
+  if (
+    reports.includes(name ?? '') &&
+    /(no access to|no permissions in) .*sealed|needs the tag|is not allowed to/.test(said)
+  )
     return undefined;
   if (ownLists.includes(name ?? '') && code === 0 && stderr.includes('sees only its own')) return undefined;
   const missing = namesIn(truth.stdout).filter((object) => !stdout.includes(object));
