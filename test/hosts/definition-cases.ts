@@ -71,6 +71,7 @@ export const ruleCases: readonly Case[] = [
   queue({ 'x-queue-type': 'quorum' }, { auto_delete: true }),
   queue({ 'x-message-ttl': '5' }),
   queue({ 'x-delivery-limit': 5 }),
+  queue({ 'x-queue-type': 'stream', 'x-stream-filter-size-bytes': 2 }),
   queue({ 'x-queue-version': 1 }),
   queue({ 'x-queue-master-locator': 'min-masters' }),
 ];

@@ -70,3 +70,15 @@ it('never quotes a URI', () => {
   expect(refusals).toMatchObject([{ rule: 'link-values' }]);
   expect(JSON.stringify(refusals)).not.toContain('secret');
 });
+
+it.each([
+  ['4.3.6', 'bindings', { source: 'amq.topic' }, 'refused'],
+  ['4.3.6', 'bindings', { source: 'amq.direct' }, 'uncertain'],
+  ['4.3.6', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-delayed-retry-min': 5 } }, 'refused'],
+  ['4.2.5', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-delayed-retry-min': 5 } }, undefined],
+  ['4.3.6', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-stream-filter-size-bytes': 32 } }, 'refused'],
+  ['4.2.5', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-stream-filter-size-bytes': 32 } }, undefined],
+] as const)('%s judges %s with %j as %s', (version, kind, fields, effect) => {
+  const object = { vhost: '/', name: 'q', destination: 'q', destination_type: 'queue', ...fields };
+  expect(findRefusals(kind, object, { version })[0]?.effect).toBe(effect);
+});

@@ -162,8 +162,6 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
     if (isForeign || isTooEarly) return `a ${type} queue does not accept ${key}`;
     if (key === 'x-dead-letter-routing-key' && argumentOf(queue, 'x-dead-letter-exchange') === undefined)
       return `${key} needs x-dead-letter-exchange`;
-    if (key === 'x-stream-filter-size-bytes' && type === 'stream')
-      return wrongValue(key, value, policyKeys.get('stream-filter-size-bytes')?.value);
     return isInRange(version, known) && wrongValue(key, value, known.value);
   });
 }

@@ -6,7 +6,7 @@ import { asRecord } from '../../api/shapes.js';
 import { commandToType, migrationAdvice } from '../../text/advice.js';
 import { remembered } from '../../text/remembered.js';
 import { features, hasFeature, isInRange } from '../capabilities.js';
-import { oneOf, type VersionRange } from './accepted-keys.js';
+import { oneOf, policyKeys, type VersionRange } from './accepted-keys.js';
 import { checkFields, checkParameter, checkUserLimits, isTopicBinding } from './field-types.js';
 import { checkLink } from './link-refusals.js';
 import * as checks from './refusal-checks.js';
@@ -184,6 +184,17 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     skipped: { since: '3.9.0' },
     find: checks.checkReplicatedQueue,
     remedy: 'Set durable to true and auto_delete to false.',
+  },
+  'stream-filter-size': {
+    kinds: ['queues'],
+    since: '3.13.0',
+    skipped: everyVersion,
+    find: (queue) => {
+      const key = 'x-stream-filter-size-bytes';
+      const size = checks.argumentOf(queue, key);
+      if (size === undefined || checks.queueTypeOf(queue) !== 'stream') return [];
+      return [checks.wrongValue(key, size, policyKeys.get('stream-filter-size-bytes')?.value)];
+    },
   },
   'queue-version-1': {
     kinds: ['queues'],
