@@ -186,7 +186,8 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
       cause instanceof CliError && cause.correction !== undefined
         ? (await import('./corrected-line.js')).withCorrectedLine(cause, this.#class, this.#name, this.argv)
         : cause;
-    const hinted = withTargetHint(corrected, this.settings, this.#input?.flags.node ?? proc.env.RABBITCTL_NODE);
+    const settings = this.settings && !this.withoutSettings() ? this.settings : undefined;
+    const hinted = withTargetHint(corrected, settings, this.#input?.flags.node ?? proc.env.RABBITCTL_NODE);
     const error = withRequiredTag(hinted, this.#class.needs);
     const onStdout = await this.failureOnStdout?.(error);
     if (onStdout !== undefined) {

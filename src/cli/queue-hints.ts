@@ -46,7 +46,7 @@ async function whereQueueIs(invocation: Invocation, queue: string): Promise<stri
     found.map((vhost) => `"${vhost}"`),
     5,
   )}`;
-  return visible(`"${queue}" is in ${where}. Add ${option}`);
+  return visible(`"${queue}" is in ${where}. Use ${found.length === 1 ? '' : 'one of them, as with '}${option}`);
 }
 
 /** After an empty list, names the virtual hosts that have queues, if this one has none. */

@@ -1,4 +1,4 @@
-import { ApiUnavailable } from '../api/errors.js';
+import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
 import { listNodes } from '../api/nodes.js';
 import { getOverview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
@@ -22,7 +22,7 @@ export async function logIn([url = '', next]: readonly string[], keys: EntryKeys
   try {
     return { url, ...(await use({ ...keys, ...(nodes[0] && { nodes }), api: { ...keys.api, url } }, askCluster)) };
   } catch (error) {
-    const isClosed = error instanceof Unavailable && !error.reached;
+    const isClosed = error instanceof NoConnectionInTime || (error instanceof Unavailable && !error.reached);
     if (next === undefined || !isClosed || (error instanceof ApiUnavailable && error.why === 'tls')) throw error;
     return logIn([next], keys, use);
   }

@@ -89,7 +89,10 @@ export default class Connect extends BaseCommand<typeof Connect> {
     const typing = (...words: string[]) =>
       commandHere(['rabbitctl', ...(flags.config === undefined ? [] : ['--config', flags.config]), ...words]);
     const way = (keys.api_only ?? config.defaults.general.apiOnly?.value) ? undefined : flags.exec ? 'exec' : 'SSH';
-    const lines = [...reachReport(login, members, way, typing('-C', name, 'doctor')), ''];
+    const lines = [
+      ...reachReport(login, members, way, flags['dry-run'] ? undefined : typing('-C', name, 'doctor')),
+      '',
+    ];
     if (flags['dry-run'])
       return value(folded([...lines, `This would be saved as ${name} in ${file.file}.`].join('\n')));
 

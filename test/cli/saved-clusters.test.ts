@@ -71,6 +71,11 @@ describe('connect', () => {
     expect([(await connect(more, { input })).code, readdirSync(home)]).toEqual([code, []]);
   });
 
+  it('does not say that this machine was asked if the address is silent', async () => {
+    const { code, stderr } = await typed('connect http://127.0.0.1:1');
+    expect([code, stderr]).toEqual([69, expect.not.stringContaining('No cluster is named')]);
+  });
+
   it('replaces an entry only with --yes, and never overwrites its password file', async () => {
     await connect();
     const before = readFileSync(file, 'utf8');
@@ -141,7 +146,7 @@ describe('virtual hosts', () => {
     const missed = await typed('purge_queue orders', { terminal: true });
     expect(missed).toMatchObject({
       code: 65,
-      stderr: expect.stringContaining('in the virtual host "shop". Add -p shop'),
+      stderr: expect.stringContaining('in the virtual host "shop". Use -p shop'),
     });
   });
 });

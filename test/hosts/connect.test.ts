@@ -50,7 +50,7 @@ withLab('trixie', 'connect', (lab) => {
     expect(connected + readFileSync(join(folder, 'config.toml'), 'utf8')).not.toContain(password);
     expect(statSync(join(folder, 'secrets/prod')).mode & 0o777).toBe(0o600);
 
-    expect(await type(['describe-queue', 'invoices'], {}, 65)).toContain('Add -p first-day');
+    expect(await type(['describe-queue', 'invoices'], {}, 65)).toContain('Use -p first-day');
     expect(await type(['describe-queue', '-p', 'first-day', 'invoices'])).toMatch(/Queue invoices.*Consumers/s);
   });
 

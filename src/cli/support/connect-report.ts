@@ -2,7 +2,12 @@ import type { Login, Reach } from '../../cluster/first-contact.js';
 import { visible } from '../../format/visible.js';
 
 /** Says what works for each member, and which commands the rest would unlock. `doctor` is the command to advise. */
-export function reachReport(login: Login, members: readonly Reach[], way: 'SSH' | 'exec' | undefined, doctor: string) {
+export function reachReport(
+  login: Login,
+  members: readonly Reach[],
+  way: 'SSH' | 'exec' | undefined,
+  doctor: string | undefined,
+) {
   const { user, url, version, seesMembers } = login;
   const width = Math.max(4, ...members.map(({ node }) => node.length));
   const row = (node: string, http: string, ssh: string) => `${node.padEnd(width)}  ${http.padEnd(6)}  ${ssh}`;
@@ -30,7 +35,7 @@ export function reachReport(login: Login, members: readonly Reach[], way: 'SSH' 
     row('node', 'HTTP', way ?? 'SSH'),
     ...members.map(({ node, http, ssh }) => row(node, word(http), way ? word(ssh) : 'not tried')),
     ...problems,
-    ...(problems.length > 0 ? ['', `To find the causes: ${doctor}`] : []),
+    ...(problems.length > 0 && doctor ? ['', `To find the causes: ${doctor}`] : []),
     ...(way ? [] : ['', `Without --api-only, SSH would unlock ${bySsh}.`]),
     ...(seesMembers
       ? []
