@@ -76,6 +76,13 @@ describe('connect', () => {
     expect([code, stderr]).toEqual([69, expect.not.stringContaining('No cluster is named')]);
   });
 
+  it('tries the node tool through the prefix of --exec', async () => {
+    const exec = JSON.stringify([process.execPath, join(import.meta.dirname, 'fake-tool.mjs'), home]);
+    const ran = await run(['connect', node.url, '--exec', exec], { env: { HOME: home, RABBITCTL_TOKEN: 'tok' } });
+    expect(ran).toMatchObject({ code: 0, stdout: expect.stringMatching(/HTTP +exec\nrabbit@mq1 +works +works/) });
+    expect(readFileSync(join(home, 'calls'), 'utf8')).toContain('"--node","rabbit@mq1","ping"');
+  });
+
   it('replaces an entry only with --yes, and never overwrites its password file', async () => {
     await connect();
     const before = readFileSync(file, 'utf8');
