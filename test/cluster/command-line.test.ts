@@ -30,7 +30,7 @@ const values: Record<string, string> = {
 
 /** The operator's programs, and the options that concern one invocation instead of the run. */
 const notRepeated =
-  /^(to|hook-.*|.*-command|commands-on|trial|details|measure|progress|detailed-exit-codes|take-over)$/;
+  /^(to|hook-.*|.*-command|commands-on|trial|details|measure|progress|detailed-exit-codes|take-over|accept)$/;
 
 const everyOption = Object.keys(RollingUpgrade.flags)
   .filter((name) => !notRepeated.test(name))
