@@ -35,7 +35,10 @@ export async function guardNamedCluster(
   const first = isOwnUrl ? 'member' : await check.overHttp();
   if (first === 'undecided') {
     const names = variables.map(({ origin }) => variableName(origin)).join(' and ');
-    context.warn(`Ignoring ${names}: nothing shows that it leads to ${settings.entry}, whose own address answers.`);
+    context.warn(
+      `Ignoring ${names}, and using the address of ${settings.entry} from the config file. ` +
+        'To confirm that both lead to one cluster, the user needs the tag monitoring, and the statistics must be on.',
+    );
     return { settings: direct, context };
   }
   const checkApi = untilPassed(async () => {
@@ -117,21 +120,30 @@ class DetourCheck {
 
   /** Undefined if no address of the entry answers. With `sharesLogin`, a login that only one side accepts decides. */
   #askOwnApis(seen: Identity | CliError, sharesLogin = true): Promise<Likeness | undefined> {
-    const ask = async ({ address }: Cluster['nodes'][number]): Promise<Likeness | undefined> => {
+    const usesTls = this.settings.nodes[0].api.url.value.startsWith('https:');
+    const { listedNames } = this.detour.direct;
+    const ask = async ({ address }: Cluster['nodes'][number], index: number): Promise<Likeness | undefined> => {
+      const isGuess = hasGuessedUrl(this.own[index] as NodeSettings);
+      // The user has never agreed to send the login without TLS.
+      if (isGuess && usesTls) return undefined;
       try {
         const own = await identityOverHttp(address);
+        // Another broker of that machine may have the usual port.
+        const isListed = [own.node, ...(own.members ?? [])].some((name) => listedNames.includes(name));
+        if (isGuess && listedNames.length > 0 && !isListed) return undefined;
         return seen instanceof CliError ? 'different' : compareIdentities(seen, own);
       } catch (error) {
         return sharesLogin && isWrongLogin(error) && !(seen instanceof CliError) ? 'different' : asUnknown(error);
       }
     };
-    return this.#using(this.#ownSettings(this.own), async ({ nodes }) => {
+    const askAll = async ({ nodes }: Cluster): Promise<Likeness | undefined> => {
       const answers = nodes.map(ask);
       const proofs = answers.map(async (answer) => ((await answer) === 'same' ? 'same' : Promise.reject()));
       if (await Promise.any(proofs).catch(() => undefined)) return 'same';
       const all = await Promise.all(answers);
       return all.includes('different') ? 'different' : all.find((likeness) => likeness !== undefined);
-    });
+    };
+    return this.#using(this.#ownSettings(this.own), askAll, { ...this.context, connectDeadline: 3000 });
   }
 
   /** The reason for a tunnel is often that the entry's API cannot be reached. Its machine may be, and it has node names. */
@@ -168,7 +180,7 @@ class DetourCheck {
     const ownOrigin = own.origin.includes(' in ') ? own.origin : this.detour.entryOrigin;
     const goal = `${channel === 'ssh' ? 'a machine of ' : ''}the cluster ${entry}`;
     const meant = name === 'RABBITCTL_NODE' ? '-n' : name === wanted ? option : undefined;
-    const next = meant ? `If you mean that address, give it with ${meant}.` : 'Or select the node with -n.';
+    const next = meant ? `If you mean that address, give it with ${meant} instead.` : 'Or select the node with -n.';
     return new ConfigError(
       isCertain ? `${name} does not lead to ${goal}` : `cannot confirm that ${name} leads to ${goal}`,
       {
@@ -182,7 +194,7 @@ class DetourCheck {
     );
   }
 
-  /** A firewall that drops packets delays every command by this timeout, so a command that only reads waits less. */
+  /** A silent address delays every command by this timeout, so a command that only reads waits less. */
   #ownSettings(nodes: Settings['nodes']): Settings {
     return { ...this.detour.direct, nodes, timeout: { value: this.onlyReads ? 3 : 15, origin: 'built in' } };
   }
@@ -200,6 +212,9 @@ class DetourCheck {
 /** All members have the same users, but they accept guest only from their own machine. */
 const isWrongLogin = (error: unknown): boolean =>
   error instanceof LoginRefused && !(error instanceof LoopbackOnly) && error.credentialsGiven;
+
+const hasGuessedUrl = ({ api: { url } }: NodeSettings): boolean =>
+  url.origin === 'built in' && url.value.endsWith(':15672');
 
 const variableName = (origin: string): string => origin.replace('environment ', '');
 

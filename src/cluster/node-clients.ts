@@ -120,7 +120,11 @@ export async function apiSettingsOf(
     ...(api.proxy.value !== undefined && { proxyOrigin: api.proxy.origin }),
     // Use the broker's loopback, so its management port need not be exposed.
     ...(api.tunnel.value && { connect: (_: string, port: number) => host.connect('localhost', port) }),
-    ...omitUndefined({ deadline: timeoutInMs(timeout), debug: options.debug }),
+    ...omitUndefined({
+      deadline: timeoutInMs(timeout),
+      connectDeadline: options.connectDeadline,
+      debug: options.debug,
+    }),
   };
 }
 

@@ -177,8 +177,18 @@ function findDetour(input: SettingsInput, layer: Layer, settings: Settings): Det
   if (first === undefined) return undefined;
   const directEnv = isOtherNode ? { ...env, RABBITCTL_NODE: undefined } : env;
   const direct = resolveWith({ ...input, env: directEnv }, { ...layer, api, ssh });
-  // An entry without nodes and addresses describes no cluster, only how to log in.
-  return direct.isLocalByDefault ? undefined : { variables: [first, ...others], direct, entryOrigin: entry.origin };
+  // An entry without nodes and addresses describes no cluster, only how to log in. {host} is no address yet.
+  const hasAddress = [flagLayer(flags), entry.layer, config.defaults].some((one) =>
+    [one.api.url, one.ssh.host].some((place) => place !== undefined && !/\{(short_)?host\}/.test(place.value)),
+  );
+  // A port alone means this machine, unless a variable supplies the host.
+  const hasLocalPort = entry.layer.api.port !== undefined && first === url && !url.value.includes('{host}');
+  // Behind a tunnel, localhost is the machine that RABBITCTL_SSH supplies.
+  const [own] = direct.nodes;
+  const lacksMachine = host && own.api.tunnel.value && (own.ssh.host.value ?? own.ssh.exec.value) === undefined;
+  const hasPlace = (hasAddress || (hasLocalPort && others.length === 0)) && !lacksMachine;
+  const isDescribed = entry.nodes.length > 0 || direct.nodeGiven || hasPlace;
+  return isDescribed ? { variables: [first, ...others], direct, entryOrigin: entry.origin } : undefined;
 }
 
 const hasFixedAddress = ({ api }: Layer): boolean =>
@@ -201,6 +211,8 @@ export interface ProcessContext extends PasswordInputs {
   readonly credentials?: { readonly passwords: Passwords; readonly tokens: Tokens };
   /** True if HTTP goes to an address from the environment, and not to one of the named cluster. */
   readonly isDetoured?: boolean;
+  /** In ms. Replaces the usual limit for opening an HTTP connection. */
+  readonly connectDeadline?: number;
   /** Every HTTP request waits for this, and so does AMQP, which begins with a request. It throws to refuse. */
   readonly beforeRequest?: (url: string) => Promise<void>;
   /** The same for every program on a node's machine. */

@@ -2,6 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import type { ApiSettings } from '../../src/api/api-settings.js';
+import { openApi } from '../../src/api/client.js';
+import { guardNamedCluster } from '../../src/cluster/named-cluster.js';
+import { thisMachine } from '../../src/config/addresses.js';
+import { readConfig } from '../../src/config/config-file.js';
+import { type Detour, resolveSettings } from '../../src/config/settings.js';
 import { json } from '../api/servers.js';
 import { type Answer, type Broker, broker } from './broker.js';
 import { run } from './world.js';
@@ -48,6 +54,12 @@ describe('a variable that leads to another cluster with equal names', () => {
     expect(stderr).toMatch(new RegExp(`${prod.url} \\(clusters.prod in .*config.toml:4\\)`));
   });
 
+  it('is recognised if the entry has only the port of a broker on this machine', async () => {
+    const [prod, other] = [await cluster({ id: 'a' }), await cluster({ id: 'b' })];
+    const { code } = await purgeIn(`api.port = ${new URL(prod.url).port}`, other.url);
+    expect([code, writes(other)]).toEqual([78, []]);
+  });
+
   it.each([0, 1])('is recognised by a login that side %i refuses', async (side) => {
     const refusing = (index: number) => (index === side ? { 'GET overview': 401 } : {});
     const [prod, other] = [await cluster({}, refusing(0)), await cluster({}, refusing(1))];
@@ -88,6 +100,7 @@ describe('a variable keeps working', () => {
   it.each([
     ['if the entry cannot be reached, and lists the node', at(silent)],
     ['if the entry has only a login', 'api.username = "ops"'],
+    ['if the entry leaves the host open', 'api.url = "http://{host}:1"'],
   ])('%s', async (_, entry) => {
     const tunnel = await cluster({});
     expect([(await purgeIn(entry, tunnel.url)).code, writes(tunnel)]).toEqual([0, [purge]]);
@@ -109,4 +122,42 @@ it.each([
   expect([code, writes(other)]).toEqual([78, []]);
   expect(stderr).toContain('cannot confirm that RABBITCTL_URL leads to the cluster prod');
   expect((await purgeIn(entry, other.url, '--url', other.url)).code).toBe(0);
+});
+
+describe('an entry with nodes, whose URL the variable supplies', () => {
+  /** Runs the check with a broker behind each URL, and returns what was opened. */
+  async function check(url: string, member: Broker, atUsualPort: Broker) {
+    const env = { ...login, RABBITCTL_CONFIG: configOf({ prod: 'nodes = ["rabbit@mq1"]' }), RABBITCTL_URL: url };
+    const [config, machine] = [await readConfig({}, env), await thisMachine(false)];
+    const settings = resolveSettings({ flags: { cluster: 'prod' }, env, config, machine });
+    const opened: ApiSettings[] = [];
+    const open = (api: ApiSettings) => {
+      opened.push(api);
+      return openApi({ ...api, url: (api.url === url ? member : atUsualPort).url });
+    };
+    await guardNamedCluster(settings, settings.detour as Detour, { env, warn: () => {}, openApi: open }, false);
+    return opened;
+  }
+
+  it('never gets the login without TLS if the variable has TLS', async () => {
+    const member = await cluster({ id: 'a', pid: '7' });
+    expect((await check('https://mq1:15671', member, member)).map(({ url }) => url)).toEqual(['https://mq1:15671']);
+  });
+
+  it('is not mistaken for another broker at the usual port, and waits briefly for that port', async () => {
+    const neighbour = await cluster({ id: 'b' }, { 'GET overview': { node: 'other@mq1' } });
+    expect(await check('http://mq1:15673', await cluster({ id: 'a' }), neighbour)).toContainEqual(
+      expect.objectContaining({ url: 'http://mq1:15672', connectDeadline: 3000 }),
+    );
+  });
+});
+
+it.each([
+  [true, false],
+  [false, true],
+])('RABBITCTL_SSH beside an entry for localhost with tunnel = %s is checked: %s', async (tunnel, isChecked) => {
+  const prod = `api = { url = "http://localhost:15672", tunnel = ${tunnel} }`;
+  const env = { RABBITCTL_CONFIG: configOf({ prod }), RABBITCTL_SSH: 'mq1' };
+  const [config, machine] = [await readConfig({}, env), await thisMachine(false)];
+  expect(resolveSettings({ flags: { cluster: 'prod' }, env, config, machine }).detour !== undefined).toBe(isChecked);
 });
