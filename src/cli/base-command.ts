@@ -164,6 +164,8 @@ export abstract class BaseCommand<T extends CommandDeclaration = CommandDeclarat
     if (settings.vhost) input = (await import('./default-vhost.js')).withDefaultVhost(command, input, settings);
     Object.assign(this, { cluster, settings, flags: input.flags });
     setAdviceRoute(adviceRoute(input.flags, settings));
+    // The first validation has seen the virtual host "/".
+    if (input.defaultVhost !== undefined) this.validate();
     // With --all-nodes `run` is called for several nodes at once, so each call gets an instance of its own.
     const instance = (context: CommandInstance['context']): CommandInstance =>
       Object.assign(new command(this.argv, this.config, proc), {

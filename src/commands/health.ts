@@ -31,7 +31,7 @@ import { likelyMeaning } from '../text/quantities.js';
 /** The options for named queues and repeated checks. */
 const monitorFlags = {
   queues: rabbitctlOnly(parsedOption('queues that must exist, separated by commas', parseQueueNames)),
-  vhost: { ...vhost, description: 'virtual host of --queues' },
+  vhost: { ...vhost, description: 'virtual host of --queues', belongsTo: 'queues' },
   'min-consumers': rabbitctlOnly(parsedOption('consumers that each of --queues must have', parsePositiveInteger)),
   every: duration('repeat the checks at this interval, and print one line each time: 30s, 5m', undefined),
   for: duration('with --every: stop after this duration, with the exit code of the worst state', undefined),

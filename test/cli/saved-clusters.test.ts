@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { migrationParameter } from '../../src/operations/migrate-queues/plan/record.js';
 import { json } from '../api/servers.js';
 import { type Answer, type Broker, broker, refuse } from './broker.js';
 import { run, type WorldOptions } from './world.js';
@@ -137,6 +138,31 @@ describe('virtual hosts', () => {
     });
     expect((await typed('list_queues -p /')).stdout).toContain('for vhost / ');
     expect((await typed('list_queues --all-vhosts')).stderr).not.toMatch(/cannot be used together|Using/);
+  });
+
+  it('the default is validated like -p', async () => {
+    entry('vhost = "shop"\n');
+    expect([(await typed('migrate-queues run --into shop')).code, node.requests()]).toEqual([64, []]);
+  });
+
+  it('a command for all virtual hosts does not claim to use the default', async () => {
+    entry('vhost = "shop"\n');
+    for (const line of ['health', 'check_for_quorum_queues_without_an_elected_leader --across-all-vhosts .'])
+      expect((await typed(line)).stderr).not.toContain('Using the virtual host');
+    expect((await typed('health --queues orders')).stderr).toContain('Using the virtual host "shop"');
+  });
+
+  it('migrate-queues abort looks for the migration where a run without -p has made it', async () => {
+    const record = { way: 'beside', vhost: 'shop', into: 'new', queues: [], copies: [], done: ['let-in'] };
+    const value = { members: ['rabbit@mq1'], migration: JSON.stringify(record) };
+    node = await broker({
+      'GET nodes': [{ name: 'rabbit@mq1', running: true }],
+      'GET global-parameters': [{ name: migrationParameter('shop'), value }],
+    });
+    entry('vhost = "shop"\n');
+    const said = async (more: string) => (await typed(`migrate-queues abort${more}`)).stderr;
+    expect(await said('')).toBe(await said(' -p shop'));
+    expect(await said('')).not.toBe(await said(' -p /'));
   });
 
   it('a question shows the default', async () => {

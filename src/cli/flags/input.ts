@@ -39,6 +39,8 @@ export type Flag = Command.Flag & {
   readonly accumulates?: boolean;
   /** For a -p without `default`: the command then takes `/`, so a cluster's default virtual host applies. */
   readonly defaultsToRoot?: boolean;
+  /** For a -p that matters only together with this other option. */
+  readonly belongsTo?: string;
 };
 
 /** The parsed values of `static args` or `static flags`. */

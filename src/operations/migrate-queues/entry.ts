@@ -18,6 +18,8 @@ type EngineFlags = 'take-over' | 'detailed-exit-codes';
 /** Each subcommand declares only the options that it uses. */
 type Input = Omit<OperationInput, 'args' | 'flags'> & {
   readonly flags: Omit<OperationInput['flags'], EngineFlags> & Partial<Record<EngineFlags, boolean>> & Selection;
+  /** An abort without -p goes back in the virtual host that a run without -p has taken. */
+  readonly settings?: { readonly vhost?: { readonly value: string } | undefined };
 };
 
 /** Passes a subcommand of migrate-queues to the engine. */
@@ -31,7 +33,7 @@ export async function migrationCommand(
   await reachForAction(migrateQueuesSpec, subcommand === 'finish' ? 'run' : subcommand, input);
   const orphan =
     subcommand === 'resume' || subcommand === 'abort' ? await migrationWithoutLock(cluster, flags.vhost) : undefined;
-  const vhost = orphan?.vhost ?? flags.vhost ?? '/';
+  const vhost = orphan?.vhost ?? flags.vhost ?? input.settings?.vhost?.value ?? '/';
   const goesBack = subcommand === 'abort' && (await isBetweenRuns(input, vhost));
   const end = subcommand === 'finish' ? 'finish' : goesBack ? 'return' : undefined;
   const action = subcommand === 'finish' || goesBack ? 'run' : subcommand;
