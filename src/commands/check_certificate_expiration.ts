@@ -5,6 +5,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { integer, oneOf } from '../cli/flags/input.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
+import { listenerPurpose } from '../status/listeners.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class CheckCertificateExpiration extends BaseCommand<typeof CheckCertificateExpiration> {
@@ -37,7 +38,10 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no certificate check');
     if (!verdict.ok) {
       const { reason } = verdict.answer;
-      const expired = toRecords(verdict.answer.expired).map(padExpiryHours);
+      const { rabbitmq } = await this.version();
+      const expired = toRecords(verdict.answer.expired).map((listener) =>
+        padExpiryHours({ ...listener, purpose: listenerPurpose(String(listener.protocol), rabbitmq) }),
+      );
       const message =
         outputFormat === 'json' ? String(reason) : [`${reason}:`, ...expired.map(describeExpiry)].join('\n');
       throw new CheckFailed(message, { node: node.name, details: { expired } });

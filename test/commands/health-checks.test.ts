@@ -104,7 +104,11 @@ describe('a 503 of a health check is its answer, not an outage', () => {
       'port 5671 (amqp/ssl): /mq.pem expires on 2026-12-22 04:28:36; /ca.pem expires on 2027-01-02 14:00:00, 2027-01-03 14:00:00',
       'port 15671 (https): /mq.pem expires on 2026-12-22 04:28:36',
     ]);
-    expect(error).toMatchObject({ details: { expired: [{ certfile_expires_on: ['2026-12-22 04:28:36'] }, {}] } });
+    expect(error).toMatchObject({
+      details: {
+        expired: [{ certfile_expires_on: ['2026-12-22 04:28:36'], purpose: expect.stringContaining('TLS') }, {}],
+      },
+    });
   });
 
   it('check_virtual_hosts without names still fails', async () => {

@@ -40,7 +40,7 @@ export interface Row {
   readonly asksTool?: true | string;
   /** The required exit code, for rows where two equal failures would prove nothing. */
   readonly code?: number;
-  /** The check fails with rabbitctl's own text, because the tool prints a raw term. */
+  /** The check fails with rabbitctl's own report, because the tool prints a raw or garbled term. */
   readonly ownReport?: boolean;
   /** Starts the tool in a new VM, because it leaves state behind. */
   readonly alone?: true;

@@ -17,7 +17,8 @@ export const healthCheckRows: readonly Row[] = [
   ...allWays('check_port_listener', '5672'),
   { ...check('check_port_listener', '9'), code: 69 },
   { ...check('check_port_listener', '9', '-s'), code: 69 },
-  { ...check('check_port_listener', '9', '--formatter', 'json'), code: 69 },
+  // The tool of 4.3 prints the list of ports as the characters with those codes.
+  { ...check('check_port_listener', '9', '--formatter', 'json'), code: 69, ownReport: true },
   check('check_port_listener', 'x'),
   { ...check('check_port_listener', '-5'), since: '4.0.0', until: '4.1.0' },
   ...overHttpSince('3.8.10', [
