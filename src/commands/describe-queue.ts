@@ -14,6 +14,8 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override guide = 'docs/describe.md';
   static override repeatable = true;
+  // Per request: the statistics wait for a frozen node, and what does not arrive is shown as unknown.
+  static override timeout = 10;
   static override args = { queue: text('name of the queue') };
   static override flags = { vhost };
   static override examples = [

@@ -20,6 +20,8 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
   static override guide = 'docs/describe.md';
   static override wideColumns = all.join(' ');
   static override readonly formatter = 'table';
+  // Per request: the statistics wait for a frozen node, and what does not arrive is shown as unknown.
+  static override timeout = 10;
   static override args = { columns: columnsOf(all, defaults) };
   static override examples = [
     'rabbitctl list_nodes',
@@ -42,7 +44,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
       import('../describe/node-table.js'),
     ]);
     const { nodes, unknown } = await listNodeRows(cluster, names);
-    for (const { subject, reason } of unknown) note(folded(visible(`Warning: cannot show ${subject}: ${reason}`)));
+    for (const line of unknown) note(folded(visible(`Warning: cannot show ${line}`)));
     const rows = nodes.map((node) => names.map((name) => node[name] ?? unknownCell));
     return { kind: 'rows', columns: names, rows, streamed: false, view: nodeTable(names) };
   }

@@ -114,7 +114,7 @@ function resolveMember(entry: ClusterEntry, name: string, complete: (name: strin
   // Completing the name with the local host name would not give a member of a remote cluster.
   if (!name.includes('@') && entry.nodes.length > 0) {
     throw new DataError(`no node of ${entry.name} is called '${name}'`, {
-      hint: `Its nodes are ${entry.nodes.join(', ')}. Give the full name of a node that is not listed.`,
+      hint: `Its nodes are ${entry.nodes.join(', ')}. Give the full name of a node that is not listed. To select a virtual host, use -p.`,
     });
   }
   return complete(name);

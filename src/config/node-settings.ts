@@ -229,5 +229,5 @@ export function targetHint(
   }
   // As in rabbitmqctl, a name without @ is a node on this machine.
   if (typedNode === undefined || typedNode === 'rabbit' || !name?.startsWith(`${typedNode}@`)) return undefined;
-  return `${typedNode} is taken as ${name}. Did you mean -n rabbit@${typedNode}?`;
+  return `${typedNode} is taken as ${name}. Did you mean -n rabbit@${typedNode}, or the virtual host -p ${typedNode}?`;
 }

@@ -36,7 +36,8 @@ export async function describeConsumers(api: ManagementApi, queue: Queue, gaps: 
       user: place.user ?? null,
       peer_host: place.peer_host ?? null,
       channel: place.name ?? null,
-      active: consumer.active !== false,
+      // 3.13 calls every consumer of a stream inactive, but gives the right status.
+      active: consumer.active !== false || consumer.activity_status === 'up',
       ack_required: consumer.ack_required !== false,
       prefetch_count: numberOf(consumer.prefetch_count),
       unacknowledged: isShared && held !== null ? Math.min(held, most) : held,

@@ -1,5 +1,4 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { asUnknown } from '../errors.js';
+import { asUnknown, TimedOut } from '../errors.js';
 
 /** Collects what a screen cannot show, and why. One part that fails must not take the others with it. */
 export class Gaps {
@@ -11,15 +10,18 @@ export class Gaps {
 
   /** Resolves to undefined if the request fails. Throws only Interrupted. */
   read<T>(subject: string, request: () => Promise<T>): Promise<T | undefined> {
-    return request().catch((error: Error) => asUnknown(error) ?? this.add(subject, error.message));
+    return request().catch((error: Error) => {
+      const isLate = error instanceof TimedOut || ('why' in error && error.why === 'timeout');
+      return asUnknown(error) ?? this.add(subject, isLate ? late : error.message);
+    });
   }
 }
 
-/** Limits each request, in ms. The statistics wait for a frozen node until its peers give it up. */
-export const withDeadline = (api: ManagementApi, deadline = 10_000): ManagementApi => ({
-  url: api.url,
-  request: (method, path, options) => api.request(method, path, { deadline, ...options }),
-  stream: (method, path, options) => api.stream(method, path, { deadline, ...options }),
-  items: (path, options) => api.items(path, { deadline, ...options }),
-  close: () => api.close(),
-});
+/** The node that was asked may only be waiting for a peer, so its address would mislead. */
+const late = 'no answer within --timeout; a node may be frozen or busy';
+
+/** One line for each reason: `rates, consumers: the management statistics are off`. */
+export const gapLines = (gaps: Gaps['all']): readonly string[] =>
+  [...new Set(gaps.map(({ reason }) => reason))].map(
+    (reason) => `${gaps.flatMap((gap) => (gap.reason === reason ? gap.subject : [])).join(', ')}: ${reason}`,
+  );

@@ -10,7 +10,7 @@ import { getAlarms } from '../status/node-check.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { percentUsed } from '../watch/format-numbers.js';
 import { alarmsOf, fetchMembers } from '../watch/requests.js';
-import { Gaps, withDeadline } from './gaps.js';
+import { Gaps, gapLines } from './gaps.js';
 
 /** A row of `list_nodes`. An absent value is unknown. Sizes are in bytes, and the uptime is in seconds. */
 export interface NodeRow {
@@ -31,12 +31,13 @@ export interface NodeRow {
 
 /** Lists every member, and reads only what `columns` need. Throws the API errors of the list of members. */
 export async function listNodeRows(cluster: Cluster, columns: readonly string[]) {
-  const members = await fetchMembers(cluster.api, undefined);
-  const [api, gaps] = [withDeadline(cluster.api), new Gaps()];
+  const { api } = cluster;
+  const members = await fetchMembers(api, undefined);
+  const gaps = new Gaps();
   const read = <T>(wanted: RegExp, subject: string, request: () => Promise<T>) =>
     columns.some((column) => wanted.test(column)) ? gaps.read(subject, request) : undefined;
   const areOff = await hasStatisticsDisabled(api).catch(asUnknown);
-  const statistics = read(/^(version|uptime|memory|disk|alarms)/, 'uptime, memory and disk', async () => {
+  const statistics = read(/^(version|uptime|memory|disk|alarms)/, 'uptime, memory, disk', async () => {
     if (areOff) throw new CheckFailed(statisticsOff);
     return listNodes(api, statisticsColumns);
   });
@@ -61,7 +62,7 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[])
   ]);
   const ownVersion = async (name: string) => {
     const [node] = await cluster.named([name]);
-    return node && (await getOverview(withDeadline(node.api, 3000), ['rabbitmq_version'])).rabbitmq_version;
+    return node && (await getOverview(node.api, ['rabbitmq_version'])).rabbitmq_version;
   };
   const rowOf = async ({ name = '', running, being_drained: maintenance }: ClusterNode): Promise<NodeRow> => {
     // The statistics keep the last figures of a node that is down.
@@ -85,7 +86,7 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[])
     };
   };
   const nodes = await Promise.all(members.map(rowOf));
-  return { nodes: nodes.toSorted((one, other) => (one.name < other.name ? -1 : 1)), unknown: gaps.all };
+  return { nodes: nodes.toSorted((one, other) => (one.name < other.name ? -1 : 1)), unknown: gapLines(gaps.all) };
 }
 
 const statisticsColumns = [

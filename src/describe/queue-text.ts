@@ -8,6 +8,7 @@ import { commandStartIn } from '../text/advice.js';
 import { joinFirst } from '../text/first-few.js';
 import { formatBytes, formatRate } from '../watch/format-numbers.js';
 import type { DeadLetters } from './dead-letters.js';
+import { gapLines } from './gaps.js';
 import { valueText } from './message-text.js';
 import type { QueueDescription } from './queue.js';
 import type { Setting, Source } from './queue-settings.js';
@@ -39,7 +40,7 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
     ['Dead letters', queue.type === 'stream' ? [] : deadLetters && [deadLetterText(deadLetters, paint)]],
     ['Consumers', consumers && orNone(firstOf(consumers, (some) => consumerLines(some, paint)))],
     ['Health', health && healthLines(health, queueName(queue.vhost, queue.name), paint)],
-    ['Unknown', queue.unknown.map(({ subject, reason }) => visible(`${subject}: ${reason}`))],
+    ['Unknown', gapLines(queue.unknown).map(visible)],
   ];
   const lines = sections.flatMap(([label, content]) =>
     (content ?? [paint('unknown', 'warn')]).map((line, at) => {

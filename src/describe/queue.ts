@@ -1,4 +1,4 @@
-import { type ManagementApi, path } from '../api/management-api.js';
+import { path } from '../api/management-api.js';
 import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.js';
 import { type Queue, withCurrentPlacement } from '../api/queues.js';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.js';
@@ -16,10 +16,11 @@ import { skippedChecks } from '../health/take-health.js';
 import { typeOfQueue } from '../queues/quorum/convert.js';
 import { getDefinition } from '../queues/rules/delivery-limit.js';
 import { readVhostPolicies } from '../queues/rules/policy.js';
+import { hasFeature } from '../versions/capabilities.js';
 import { fetchMembers, numberOf } from '../watch/requests.js';
 import { describeConsumers } from './consumers.js';
 import { followDeadLetters } from './dead-letters.js';
-import { Gaps, withDeadline } from './gaps.js';
+import { Gaps } from './gaps.js';
 import { explainSettings } from './queue-settings.js';
 
 /** The JSON of `describe-queue`. Null means unknown, and `unknown` has the reasons. */
@@ -32,21 +33,34 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
     await requireVisibility(cluster.api, vhost);
   });
   if (record === undefined) return undefined;
-  const [api, gaps] = [withDeadline(cluster.api), new Gaps()];
+  const { api } = cluster;
+  const gaps = new Gaps();
   const bindingsPath = path`queues/${vhost}/${name}/bindings`;
-  const [{ rabbitmq: version }, overview, policies, bindings] = await Promise.all([
+  const [{ rabbitmq: version }, overview, policies, bindings, members] = await Promise.all([
     cluster.version(),
     gaps.read('statistics', () => getFullOverview(api)),
-    gaps.read('settings and dead letters', () => readVhostPolicies(api, vhost)),
+    gaps.read('settings, dead letters', () => readVhostPolicies(api, vhost)),
     gaps.read('bindings', async () => expectList<Binding>(api, await api.request('GET', bindingsPath))),
+    gaps.read('health', () =>
+      fetchMembers(api, undefined).catch((error: unknown) => {
+        throw error instanceof NotPermitted ? new CheckFailed('its checks need a user with the tag monitoring') : error;
+      }),
+    ),
   ]);
-  const scanned = await readFigures(cluster, api, { ...record, vhost, name }, overview, gaps);
+  // The record of a classic queue still says "running" after its node has crashed.
+  const isLost = typeOfQueue(record) === 'classic' && members?.some((one) => one.name === record.node && !one.running);
+  const scanned = await readFigures(
+    cluster,
+    { ...record, vhost, name, ...(isLost && { state: 'down' }) },
+    overview,
+    gaps,
+  );
   const { queue, hasStatistics } = scanned;
   const explained = policies && explainSettings(queue, policies, version, gaps);
   const [deadLetters, consumers, health] = await Promise.all([
     explained && gaps.read('dead letters', () => followDeadLetters(api, queue, explained.settings, policies.policies)),
     hasStatistics ? describeConsumers(api, queue, gaps) : undefined,
-    gaps.read('health', () => askHealth(cluster, api, options, overview, scanned)),
+    members && gaps.read('health', () => askHealth(cluster, options, overview, members, scanned)),
   ]);
   const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
   return {
@@ -81,11 +95,11 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
 /** Adds the statistics to the record of a queue. Without them, it adds the counts that the leader's node gives. */
 async function readFigures(
   cluster: Cluster,
-  api: ManagementApi,
   record: Queue,
   overview: Overview | undefined,
   gaps: Gaps,
 ): Promise<ScannedQueue> {
+  const { api } = cluster;
   const place = path`queues/${record.vhost ?? ''}/${record.name ?? ''}`;
   const areOff = overview?.disable_stats === true;
   const read = async () => expectObject<Queue>(api, await api.request('GET', place));
@@ -95,17 +109,21 @@ async function readFigures(
   const online = merged.online?.filter((node) => record.online?.includes(node) ?? true);
   const queue: Queue = { ...merged, ...(online && { online }), ...(isOutOfService(record) && { state: record.state }) };
   if (sampled?.messages !== undefined && !isOutOfService(queue)) return { queue, hasStatistics: true };
-  if (areOff || sampled) gaps.add('rates and consumers', areOff ? statisticsOff : queueWithoutStatistics);
+  if (areOff || sampled) gaps.add('rates, consumers', areOff ? statisticsOff : queueWithoutStatistics);
   const totals = await gaps.read('counts', async () => {
-    if (isOutOfService(queue)) throw new CheckFailed('the queue is not running');
+    if (isOutOfService(queue)) throw new CheckFailed(queueWithoutStatistics);
     if (queue.type === 'stream') throw new CheckFailed('only the statistics count a stream');
+    // Only a classic queue is asked itself. Other counts are 0 until the first sample.
+    const isLive =
+      queue.type === 'classic' && hasFeature((await cluster.version()).rabbitmq, 'current_counts_of_one_queue');
+    if (!areOff && !isLive) throw new CheckFailed(sampled ? queueWithoutStatistics : 'they need the statistics');
     // Any other node answers 0 for a quorum queue.
     const [leader] = queue.type === 'quorum' ? await cluster.named([queue.leader ?? queue.node ?? '']) : [];
     const query = { disable_stats: true, enable_queue_totals: true };
-    const counted = await withDeadline(leader?.api ?? api, 3000).request('GET', place, { query });
+    const counted = await (leader?.api ?? api).request('GET', place, { query });
     const { messages, messages_ready, messages_unacknowledged, state } = expectObject<Queue>(api, counted);
-    if (messages === undefined) throw new CheckFailed('this version counts a single queue only in its statistics');
-    return { messages, messages_ready, messages_unacknowledged, state } as Queue;
+    if (messages === undefined) gaps.add('counts', 'the queue reports none');
+    return { messages, messages_ready, messages_unacknowledged, state: state ?? queue.state } as Queue;
   });
   return { queue: { ...queue, ...totals }, hasStatistics: false };
 }
@@ -150,16 +168,13 @@ function replicasOf({ type, members, online, slave_nodes: mirrors, synchronised_
 /** Runs the checks that `health` has for each queue, with the thresholds of the config file. */
 async function askHealth(
   cluster: Cluster,
-  api: ManagementApi,
   settings: Settings,
   overview: Overview | undefined,
+  view: AnsweringNode['view'],
   scanned: ScannedQueue,
 ) {
   if (overview === undefined) throw new CheckFailed('its checks need the statistics');
-  const view = await fetchMembers(api, undefined).catch((error: unknown) => {
-    throw error instanceof NotPermitted ? new CheckFailed('its checks need a user with the tag monitoring') : error;
-  });
-  const node = withApi(await cluster.answering(), api);
+  const node = withApi(await cluster.answering(), cluster.api);
   const member: AnsweringNode = { name: node.name, node, overview, view, answersWhoami: true };
   const options = configuredOptions(settings);
   const snapshot = { cluster, limits: options.limits, nodes: [member], apiOnly: true, hasNotes: true };

@@ -123,7 +123,9 @@ describe('the hint for a node that does not answer', () => {
 
   test('explains how to reach a remote cluster', () => {
     expect(hintFor({})).toContain('Use -n rabbit@HOST or --url URL.');
-    expect(hintFor({ node: 'mq1' })).toBe('mq1 is taken as mq1@lap. Did you mean -n rabbit@mq1?');
+    expect(hintFor({ node: 'mq1' })).toBe(
+      'mq1 is taken as mq1@lap. Did you mean -n rabbit@mq1, or the virtual host -p mq1?',
+    );
   });
 
   test.each([{ node: 'rabbit' }, { node: 'rabbit@mq1' }, { url: 'http://mq1:15672' }, { ssh: 'mq1' }])(
