@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from 'vitest';
 import { type MoveScene, range, there } from './scene.js';
 
-export const beside = `${there} --allow-queued-messages --allow-target-clients`;
+export const beside = `${there} --allow-queued-messages --allow-target-clients --allow-target-changes`;
 
 /**
  * Lets green serve another application, with the queue `invoices` and one that blue has too. Returns a function that
