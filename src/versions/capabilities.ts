@@ -193,8 +193,6 @@ export const features = {
   message_limit_of_16_mib: { since: '4.0.0' },
   // rabbit_stream_reader: the limit max-connections of a virtual host counts for the stream protocol too.
   connection_limit_of_streams: { since: ['4.2.7', '4.3.1'] },
-  // rabbit_mqtt_processor: before, the options of a subscription are an Erlang record, which HTTP omits.
-  mqtt_options_in_binding_table: { since: '4.1.0' },
   // rabbit_stomp_processor: later it publishes without a channel, so no user's messages show in the statistics.
   channels_of_stomp: { until: '4.4.0' },
   // Before, the broker keeps the count in that header, and drops a published message that runs in a cycle.

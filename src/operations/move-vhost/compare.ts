@@ -52,7 +52,7 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
   // HTTP shows a void value as a text, and the exchange may come from a plugin or a setting that the target lacks.
   const isBindable = ({ source: name, arguments: args }: Binding) =>
     exists(name) && (!hasVoidValue(args) || ['direct', 'fanout', 'topic'].includes(types.get(name) ?? ''));
-  const portable = (all: readonly Binding[]) => all.map((one) => portableBinding(one, target.version));
+  const portable = (all: readonly Binding[]) => all.map(portableBinding);
   const missingBindings = lacking(portable(target.bindings), portable(bindings));
   const policiesOfKind = (key: keyof VhostPolicies, kind: CheckedKind) =>
     newPolicies(source, target, key).filter((one) => accepts(kind, { ...one }, `policy ${one.name}`));

@@ -73,7 +73,7 @@ export async function clusterVerdicts(
     2 * moving.reduce((sum, queue) => sum + 200 * (queue.counts?.messages ?? 0) + (bytesIn(queue) ?? 0), 0);
   const room = [
     ...smallDisks(theirs, stored),
-    ...(bytes === undefined ? [notChecked('the size of some queues is unknown')] : []),
+    ...(bytes === undefined ? [notChecked('the size of some queues and of their messages is unknown')] : []),
   ];
   const fewer = `${theirs.name} has fewer nodes than ${ours.name}, so replicated queues may survive fewer failures`;
   const tooLong = `the outage may last ${duration(seconds)}, and --max-outage aborts the move after ${options.maxOutage} s`;
@@ -223,7 +223,7 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
     ),
     ...about(
       'warning',
-      gains('message_limit_of_16_mib') ? where((queue) => (bytesIn(queue) ?? Number.POSITIVE_INFINITY) > 2 ** 24) : [],
+      gains('message_limit_of_16_mib') ? where((queue) => (bytesIn(queue) ?? 0) > 2 ** 24) : [],
       `by default ${to} refuses messages above 16 MiB, and ${from} only above 128 MiB. Such a message pauses the move, and could be in`,
       `If your messages can be that large, raise max_message_size on ${to} before the move.`,
     ),

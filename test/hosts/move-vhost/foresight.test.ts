@@ -73,19 +73,15 @@ withLab('3.13', 'the plan of move-vhost from', (older) =>
       expect(await names(green, 'queues/V')).toEqual(['invoices']);
     });
 
-    test('a full reject-publish queue blocks while consumers hold its excess, also after the plan', async () => {
-      const { blue, green, type, killAtWrite, expectClean } = await open();
+    test('a full reject-publish queue blocks while consumers hold its excess', async () => {
+      const { blue, green, type, expectClean } = await open();
       const args = { 'x-max-length': 100, 'x-overflow': 'reject-publish' };
       await blue.fill('jobs', 10, args);
       await blue.fill('replicated', 101, { ...args, 'x-queue-type': 'quorum' });
       const { channel } = await blue.connect();
       await channel.prefetch(10);
       await channel.consume('jobs', () => {});
-      await killAtWrite(there, 6);
       await blue.fill('jobs', 100, args);
-      expect(await type('-C blue move-vhost resume --yes', 75)).toMatch(/exceed their length limit.*: jobs\n/);
-      expect(await blue.serves()).toBe(true);
-      await type('-C blue move-vhost abort --yes', 76);
       expect(await type(`${there} --allow-message-loss`, 69)).toMatch(/exceed their length limit.*: jobs\n/);
       await channel.close();
       await blue.use(async (other) => {
@@ -94,6 +90,19 @@ withLab('3.13', 'the plan of move-vhost from', (older) =>
       await type(there);
       expect([await green.numbers('jobs'), await green.numbers('replicated')]).toEqual([range(100), range(101)]);
       await expectClean();
+    });
+
+    test('a queue that overflows after the plan pauses the run before a message moves', async () => {
+      const { blue, killAtWrite } = await open();
+      const args = { 'x-max-length': 10, 'x-overflow': 'reject-publish' };
+      await blue.fill('jobs', 5, args);
+      await (await blue.connect()).channel.consume('jobs', () => {});
+      await killAtWrite(there, 6);
+      await blue.fill('jobs', 10, args);
+      const paused = await killAtWrite('-C blue move-vhost resume --yes', 0);
+      expect(paused).toMatchObject({ code: 75, output: expect.stringMatching(/exceed their length limit.*: jobs/) });
+      expect(await blue.serves()).toBe(true);
+      expect(await killAtWrite('-C blue move-vhost abort --yes', 0)).toMatchObject({ code: 76 });
     });
 
     test("the advice removes a rehearsal's messages, although the administrator has no permission", async () => {

@@ -103,11 +103,15 @@ test('the way back removes a setting only if the record shows that this source h
   expect(removed({ handedOver, peers: ['rabbit@third'] })).toEqual([]);
 });
 
-test('a subscription keeps its options where the target can read them', () => {
-  const args = { 'x-binding-key': 'a', 'x-mqtt-subscription-opts': { qos: 1, id: 7 } };
-  const binding = { ...bound('mqtt-subscription-aqos1', 'a'), arguments: args };
-  expect(portableBinding(binding, '4.1.0')).toBe(binding);
-  expect(portableBinding(binding, '4.0.9')).toEqual({ ...binding, arguments: {}, losesOptions: true });
+test.each([
+  [{ qos: 1, 'no-local': false }, false],
+  [{ qos: 1, id: 7 }, true],
+  [{ qos: 1, 'retain-as-published': true }, true],
+  [undefined, true],
+])('a subscription with the options %j is bound without them, which is a loss: %s', (options, losesOptions) => {
+  const plain = bound('mqtt-subscription-aqos1', 'a');
+  const args = { 'x-binding-key': 'a', 'x-mqtt-subscription-opts': options };
+  expect(portableBinding({ ...plain, arguments: args })).toEqual({ ...plain, losesOptions });
 });
 
 test('finds the host of each URI that names the virtual host', () => {
