@@ -2,10 +2,12 @@ import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../.
 import { joinNames } from '../../checks/finding.js';
 import { listRecordedCopies, queueTitle } from '../../checks/survey/queue-copies.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { TimedOut } from '../../errors.js';
+import { asUnknown, TimedOut } from '../../errors.js';
 import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';
+import { atomOf } from '../steps/broker-calls.js';
+import { runCtl } from '../steps/node-tool.js';
 import { leaveCoordinator } from './leave-coordinator.js';
 
 /**
@@ -34,7 +36,20 @@ export async function awaitSeenByAll(context: NodeContext, allJoined = false): P
     if (down.length > 0) return `${member.name} sees ${down.join(', ')} down`;
     return partitioned.length === 0 || `${member.name} sees a partition`;
   };
-  await context.wait(poll, { every: 1000, helps: isRetryableAfterStart });
+  let misses = 0;
+  const pollAndConnect = async (): Promise<true | string> => {
+    const answer = await poll();
+    if (answer !== true && ++misses % 10 === 0) await connectToPeers(context);
+    return answer;
+  };
+  await context.wait(pollAndConnect, { every: 1000, helps: isRetryableAfterStart });
+}
+
+/** A node that has booted while a member was cut off connects to it only when one has a message for the other. */
+async function connectToPeers({ member, peers }: NodeContext): Promise<void> {
+  const nodes = peers.map(({ name }) => atomOf(name)).join(', ');
+  // The next poll shows whether it has helped.
+  await runCtl(member, ['eval', `[spawn(net_adm, ping, [N]) || N <- [${nodes}]].`]).catch(asUnknown);
 }
 
 function findViewProblem(views: readonly NodeView[], expected: readonly string[]): string | undefined {
