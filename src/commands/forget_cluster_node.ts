@@ -51,7 +51,7 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
       const hint = await explainName(request);
       if (hint !== undefined) note(hint);
     }
-    return withFailureHint(tool, note, () => explainName(request));
+    return withFailureHint(tool, note, (output) => explainName(request, output));
   }
 
   /** Throws UsageError unless the user agrees, and CheckFailed if the member runs. */

@@ -26,6 +26,7 @@ interface Given {
   readonly views?: Readonly<Record<string, readonly string[]>>;
   readonly evaluated?: string;
   readonly code?: number;
+  readonly output?: string;
 }
 
 async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}losses_listed\n`, ...given }: Given) {
@@ -53,7 +54,8 @@ async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}l
     confirm: async (question: string) => seen.questions.push(question) > 0 && given.agrees,
     nodeTool: (options?: NodeToolOptions) => ({
       kind: 'passed',
-      start: async () => {
+      start: async (sink: (stream: string, chunk: Uint8Array) => void) => {
+        sink('stderr', Buffer.from(given.output ?? '{:not_a_cluster_node, …}'));
         seen.asked.push(options?.node?.name ?? mq1);
         return given.code ?? 0;
       },
@@ -119,4 +121,9 @@ it.each([
   [mq1, expect.stringContaining('cannot forget itself')],
 ])('explains the refusal of %s, and keeps the exit code', async (member, hint) => {
   expect(await forget({ member, nodeGiven: true, code: 70 })).toMatchObject({ notes: [hint], end: 70 });
+});
+
+it('does not blame the name if the node tool fails after the removal', async () => {
+  const given = { nodeGiven: true, code: 69, output: 'failed to shrink some entities', views: { [mq1]: [mq1, mq2] } };
+  expect(await forget(given)).toMatchObject({ notes: [], end: 69 });
 });

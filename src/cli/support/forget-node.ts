@@ -64,11 +64,13 @@ export async function describeForgetting(
   }
 }
 
-/** Explains a refusal that a wrong name has caused. Returns undefined for any other refusal. */
-export async function explainName(request: Forgetting): Promise<string | undefined> {
+/** Explains a wrong name. Returns undefined if the name is right, or if the node tool's `output` has another cause. */
+export async function explainName(request: Forgetting, output?: string): Promise<string | undefined> {
   const { node } = request;
   const member = fullName(request.member, node);
   if (member === node.name) return askAnother(member);
+  // The node tool can also fail after it has removed the member.
+  if (output !== undefined && !/not_a_cluster_node|not in the cluster/.test(output)) return undefined;
   const members = request.isOffline ? undefined : await sortedMembersViaTool(node).catch(asUnknown);
   return members === undefined || members.includes(member) ? undefined : describeStranger(request, members);
 }

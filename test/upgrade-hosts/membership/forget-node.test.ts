@@ -67,7 +67,7 @@ for (const { suite, prefix, hasKhepri } of labs)
     test('the dry run and the question name the queues that need the node', async () => {
       const ask = asAdministrator(lab(), gone);
       const queues = {
-        plain: { 'x-queue-master-locator': 'client-local' },
+        plain: {},
         lonely: { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 1 },
         pair: { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 2 },
       };
