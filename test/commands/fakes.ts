@@ -118,6 +118,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
       apiOnly: { value: given.apiOnly ?? false },
       timeout: { value: undefined },
       health: given.health ?? {},
+      nodeGiven: true,
       nodes: [{ name: { value: 'rabbit@mq1', origin: 'flag --node' }, api: { username: { value: 'ops' } } }],
     },
     cluster: {

@@ -16,7 +16,8 @@ const folder = join(import.meta.dirname, '../../src/commands');
 const commands = new Map(
   await Promise.all(
     readdirSync(folder)
-      .filter((file) => /^list_.*\.ts$/.test(file))
+      // list_clusters reads only the config file.
+      .filter((file) => /^list_(?!clusters).*\.ts$/.test(file))
       .map(async (file) => {
         const { default: command } = (await import(join(folder, file))) as { default: CommandClass };
         return [file.replace(/\.ts$/, ''), command] as const;
@@ -35,6 +36,7 @@ const answered = [
   'list_feature_flags',
   'list_global_parameters',
   'list_node_auth_attempt_stats',
+  'list_nodes',
   'list_operator_policies',
   'list_parameters',
   'list_permissions',

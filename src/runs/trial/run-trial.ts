@@ -117,14 +117,14 @@ export async function checkConfig({ node, flags, signal, outputFormat, note }: C
     signal,
     note: (line) => note(`${node.name}: ${line}`),
   }).catch(explainInterruption);
-  const ofCluster = boots === true ? await refusalsOfCluster(node) : [];
-  const isRefused = ofCluster.some(({ level }) => level === 'blocker');
+  const ofCluster = boots === true && !ofTrial.some(isBlocker) ? await refusalsOfCluster(node) : [];
+  const isRefused = ofCluster.some(isBlocker);
   const findings = isRefused
     ? [...ofCluster, ...ofTrial.filter(({ level }) => level !== 'ok')]
     : [...ofTrial, ...ofCluster];
   const messages = findings.map(messageOf);
   // A broker may boot and then stop.
-  const fails = findings.some(({ level }) => level === 'blocker');
+  const fails = findings.some(isBlocker);
   if (boots === true && !fails) {
     const [message = '', ...warnings] = messages;
     return value(outputFormat === 'text' ? messages.join('\n') : { node: node.name, boots, message, warnings });
@@ -133,6 +133,8 @@ export async function checkConfig({ node, flags, signal, outputFormat, note }: C
   const facts = { node: node.name, ...(details.length > 0 && { hint: details.join('\n') }) };
   throw new (fails ? DataError : Unavailable)(`${node.name}: ${problem}`, facts);
 }
+
+const isBlocker = ({ level }: RunFinding): boolean => level === 'blocker';
 
 /** The isolated copy does not see the cluster's data. */
 async function refusalsOfCluster(node: Node): Promise<readonly RunFinding[]> {
