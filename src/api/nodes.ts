@@ -110,6 +110,6 @@ export async function getEffectiveConfiguration(api: ManagementApi): Promise<str
 
 /** A node's version by its statistics. Needs the column applications. */
 export function listedVersion({ applications }: ClusterNode): string | undefined {
-  const version = applications?.find(({ name }) => name === 'rabbit')?.version;
+  const version = (Array.isArray(applications) ? applications : []).find(({ name }) => name === 'rabbit')?.version;
   return typeof version === 'string' ? version : undefined;
 }
