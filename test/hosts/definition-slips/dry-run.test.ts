@@ -11,7 +11,7 @@ import { withLab } from '../../lab/with-lab.js';
 import { seeded } from '../../properties.js';
 import { asAdministrator } from '../as-administrator.js';
 import { ensureAlone, toolSays } from '../states.js';
-import { allSlips, sceneOf } from './slips.js';
+import { allSlips, type Slip, sceneOf } from './slips.js';
 
 for (const suite of ['3.13', '4.2', 'forky']) withLab(suite, 'definitions with a slip', slipTests);
 
@@ -47,14 +47,19 @@ function slipTests(lab: () => Lab): void {
     const broker = await fetchBroker(client, version);
     const slips = allSlips(vhost);
     const count = Math.min(slips.length, 200 * Number(process.env.RABBITCTL_SCHEDULES ?? 1));
-    const [chosen = []] = fc.sample(fc.subarray([...slips], { minLength: count, maxLength: count }), seeded(1));
+    const [chosen = []] = fc.sample(fc.subarray([...slips.keys()], { minLength: count, maxLength: count }), seeded(1));
     const wrong: string[] = [];
     let unsure = 0;
     const exported = async (kind: string) =>
       ((await http('GET', 'definitions')) as Record<string, object[]>)[kind]?.map((one) => JSON.stringify(one)) ?? [];
-    await http('DELETE', `vhosts/${vhost}`).catch(() => host.reset());
-    await http('POST', 'definitions', sceneOf(vhost));
-    for (const [number, { title, kind, file }] of chosen.entries()) {
+    let current = slips;
+    const moveOn = async (number: number) => {
+      current = allSlips(`${vhost}-scene${number}`);
+      await http('POST', 'definitions', sceneOf(`${vhost}-scene${number}`));
+    };
+    await moveOn(-1);
+    for (const number of chosen) {
+      const { title, kind, file } = current[number] as Slip;
       const body = file(`${vhost}-${number}`);
       const { objects } = parseDefinitions(JSON.stringify(body), 'slip');
       const { refused, skipped, uncertain } = findObstacles(await fetchImportTarget(client, objects), objects, broker);
@@ -74,13 +79,10 @@ function slipTests(lab: () => Lab): void {
         (error: Error) => `refused: ${error.message}`,
       );
       if (!actual.startsWith(predicted)) wrong.push(`${title}: not ${predicted}, but ${actual.slice(0, 200)}`);
-      if ((await exported(kind).catch(() => undefined)) === undefined) {
-        await host.reset();
-        await http('POST', 'definitions', sceneOf(vhost));
-      }
-      // A virtual host has only one object of limits, and one that is already there looks skipped.
-      if (title.startsWith('parameters/limits') && actual === 'imported')
-        await http('DELETE', `parameters/vhost-limits/${vhost}/limits`);
+      const isBroken = (await exported(kind).catch(() => undefined)) === undefined;
+      if (isBroken) await host.reset();
+      // Even refused limits can stay, keep the virtual host from being deleted, and make every new queue fail.
+      if (isBroken || title.startsWith('parameters/limits')) await moveOn(number);
     }
     expect(wrong).toEqual([]);
     expect(unsure).toBeLessThan(count / 6);
