@@ -52,10 +52,11 @@ async function overHttp({ context }: CommandInstance, invocation: Invocation): P
   if (hasGlobal(invocation)) return joined([['', await list({ global: true })]]);
   const { api } = cluster;
   const { names } = await visibleVhosts(api);
-  const { answers, closed } = await askEachVhost(names, { parallel: 8, note }, (vhost) => list({ vhost }));
+  const { answers, closed, tagNeeded } = await askEachVhost(names, { parallel: 8, note }, (vhost) => list({ vhost }));
   for (const line of notes) context.note(line);
   const found = answers.filter(([, { rows }]) => rows.length > 0).length;
-  return requireWhole(joined(answers), found, (await unlistedVhostsGap(api)) ?? (await closedVhostsGap(api, closed)));
+  const gap = (await unlistedVhostsGap(api)) ?? (await closedVhostsGap(api, closed)) ?? tagNeeded;
+  return requireWhole(joined(answers), found, gap);
 }
 
 async function byAnyTool(instance: CommandInstance, invocation: Invocation, httpError: unknown): Promise<Rows> {

@@ -1,4 +1,4 @@
-import { AccessRefused } from '../api/errors.js';
+import { AccessRefused, TagNeeded } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { getVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
@@ -11,27 +11,35 @@ type Note = (line: string) => void;
 
 /**
  * Asks about each virtual host, `parallel` at a time, and returns the answers sorted by its name, and the virtual hosts
- * that are `closed` to the user. Skips with a note those that have been deleted meanwhile. Throws other errors.
+ * that are `closed` to the user. Skips with a note those that have been deleted meanwhile. Returns `tagNeeded` if the
+ * user lacks a tag for some answers, and throws it if there is no answer. Throws other errors.
  */
 export async function askEachVhost<T>(
   vhosts: readonly string[],
   { parallel, note }: { readonly parallel: number; readonly note: Note },
   ask: (vhost: string) => Promise<T>,
-): Promise<{ answers: readonly (readonly [vhost: string, answer: T])[]; closed: readonly string[] }> {
+): Promise<{
+  answers: readonly (readonly [vhost: string, answer: T])[];
+  closed: readonly string[];
+  tagNeeded: TagNeeded | undefined;
+}> {
   const answers: (readonly [string, T])[] = [];
   const closed: string[] = [];
+  let tagNeeded: TagNeeded | undefined;
   const askOne = async (vhost: string) => {
     try {
       answers.push([vhost, await ask(vhost)]);
     } catch (error) {
       if (error instanceof AccessRefused) closed.push(vhost);
+      else if (error instanceof TagNeeded) tagNeeded ??= error;
       else if (error instanceof CliError && error.message === noSuchVhost(vhost)().message)
         note(`Virtual host "${vhost}" is not listed: ${error.message}`);
       else throw error;
     }
   };
   await mapSideBySide(vhosts, askOne, parallel);
-  return { answers: answers.toSorted(([one], [other]) => (one < other ? -1 : 1)), closed };
+  if (tagNeeded !== undefined && answers.length === 0) throw tagNeeded;
+  return { answers: answers.toSorted(([one], [other]) => (one < other ? -1 : 1)), closed, tagNeeded };
 }
 
 /** Returns a view of the cluster that sends equal reads only once: the user, the nodes, the list of all parameters. */

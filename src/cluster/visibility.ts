@@ -108,14 +108,18 @@ export async function hiddenVhosts(api: ManagementApi): Promise<readonly string[
 
 /**
  * Returns the virtual hosts that have shovels, but whose shovel states the server omits even for an administrator. Only
- * the permissions of an internal user can be read.
+ * the permissions of an internal user can be read, and another backend may grant more: so a virtual host with a
+ * `reported` shovel is open.
  */
-export async function vhostsOfHiddenShovels(api: ManagementApi): Promise<readonly string[]> {
+export async function vhostsOfHiddenShovels(
+  api: ManagementApi,
+  reported: readonly { readonly vhost?: string }[],
+): Promise<readonly string[]> {
   const { name, tags } = await getCurrentUser(api);
   if (!tags.includes('administrator')) return [];
   const permissions = listUserPermissions(api, name);
   if (!(await isFound(permissions))) return [];
-  const open = new Set((await permissions).map(({ vhost }) => vhost));
+  const open = new Set([...(await permissions), ...reported].map(({ vhost }) => vhost));
   const hidden = new Set<string>();
   for await (const shovels of streamItems<{ readonly vhost: string }>(api, path`parameters/shovel`, {
     columns: 'vhost',

@@ -37,7 +37,7 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
       { toolWorks: !hasFeature(rabbitmq, 'shovel_status_of_tool_is_empty') },
     );
     const { api } = node;
-    const gap = (await hiddenVhostsGap(api)) ?? (await closedVhostsGap(api, await vhostsOfHiddenShovels(api)));
+    const gap = (await hiddenVhostsGap(api)) ?? (await closedVhostsGap(api, await vhostsOfHiddenShovels(api, all)));
     return requireWhole(result, shovels.length, gap);
   }
 }

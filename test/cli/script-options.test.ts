@@ -164,6 +164,18 @@ describe('--all-vhosts', () => {
     expect(await ask([])).toMatchObject({ code: 77, stdout: '' });
   });
 
+  it('prints the own consumers of a user who has none in another virtual host', async () => {
+    const own = {
+      'GET whoami': { name: 'ci', tags: ['management'] },
+      'GET consumers/a': [{ queue: { name: 'q', vhost: 'a' } }],
+      'GET consumers/b': [],
+    };
+    expect(await overHttp({ ...answers, ...own }, 'list_consumers queue_name --all-vhosts -s')).toMatchObject({
+      code: 77,
+      stdout: 'a\tq\n',
+    });
+  });
+
   it('prints no part of a list that fails', async () => {
     const ran = await overHttp({ ...answers, 'GET vhosts/b/permissions': 500 }, 'list_permissions --all-vhosts');
     expect(ran).toMatchObject({ code: 69, stdout: '' });

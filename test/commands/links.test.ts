@@ -33,6 +33,11 @@ describe('shovels', () => {
     });
   });
 
+  it('trusts a reported shovel more than the stored permissions, to which another backend may add', async () => {
+    const answers = { ...shovels, 'GET users/ops/permissions': [], 'GET parameters/shovel': [{ vhost: '/' }] };
+    expect((await runCommand(shovelStatus, { answers, outputFormat: 'json' })).error).toBeUndefined();
+  });
+
   it('lists the shovels of the node (of all nodes from 3.13.2 on) as the node tool does', async () => {
     const ask = async (rabbitmq: string) =>
       (await runCommand(shovelStatus, { answers: shovels, outputFormat: 'json', rabbitmq })).result;

@@ -26,7 +26,7 @@ export const checkShovels = (snapshot: Snapshot): Promise<Outcome> =>
   withPlugin(snapshot, 'shovels', 'shovel', async ({ api, name: asked }, nodes, hide) => {
     const [reported, defined] = await Promise.all([listShovels(api), definedShovels(api)]);
     const unreported = (defined ?? []).some(({ vhost }) => reported.every((one) => one.vhost !== vhost));
-    const hidden = unreported ? await vhostsOfHiddenShovels(api) : [];
+    const hidden = unreported ? await vhostsOfHiddenShovels(api, reported) : [];
     hide(hidden);
     // A shovel that has moved leaves its last state on the former node, and one that keeps crashing may have no state.
     const running = new Set(reported.filter(({ state = '' }) => !stoppedStates.includes(state)).map(keyOf));
