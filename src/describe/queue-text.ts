@@ -4,7 +4,7 @@ import { counted, displayWidth, folded, textWidth } from '../format/prose.js';
 import { drawTable } from '../format/terminal-table.js';
 import { shownName, visible } from '../format/visible.js';
 import { intendedArgument } from '../queues/rules/arguments.js';
-import { commandStartIn } from '../text/advice.js';
+import { commandStartIn, commandToType } from '../text/advice.js';
 import { joinFirst } from '../text/first-few.js';
 import { formatBytes, formatRate } from '../watch/format-numbers.js';
 import type { DeadLetters } from './dead-letters.js';
@@ -39,7 +39,7 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
     ['Bindings', bindings && (bindings.length === 0 ? ['only the default exchange'] : firstOf(bindings, bindingLines))],
     ['Dead letters', queue.type === 'stream' ? [] : deadLetters && [deadLetterText(deadLetters, paint)]],
     ['Consumers', consumers && orNone(firstOf(consumers, (some) => consumerLines(some, paint)))],
-    ['Health', health && healthLines(health, queueName(queue.vhost, queue.name), paint)],
+    ['Health', health && healthLines(health, queue, paint)],
     ['Unknown', gapLines(queue.unknown).map(visible)],
   ];
   const lines = sections.flatMap(([label, content]) =>
@@ -133,7 +133,8 @@ function consumerLines(consumers: Part<'consumers'>, paint: Paint): readonly str
     .split('\n');
 }
 
-function healthLines({ findings, not_checked: unchecked }: Part<'health'>, name: string, paint: Paint) {
+function healthLines({ findings, not_checked: unchecked }: Part<'health'>, queue: QueueDescription, paint: Paint) {
+  const name = queueName(queue.vhost, queue.name);
   const tones = { critical: 'bad', warning: 'warn', note: 'plain' } as const;
   // A long name would fill the screen. A short one may also be an ordinary word, and a command needs it whole.
   const brief = (line: string) =>
@@ -142,6 +143,9 @@ function healthLines({ findings, not_checked: unchecked }: Part<'health'>, name:
     `${paint(level, tones[level as keyof typeof tones])}: ${brief(message)}`,
     ...advice.split('\n').map((line) => `  ${brief(line)}`),
   ]);
+  // `health` reports this for the node, so the checks of the queue are silent.
+  if (found.length === 0 && queue.replicas?.some(({ state }) => state === 'offline'))
+    found.push(`${paint('A replica is offline.', 'warn')} See why: ${commandToType('health')}`);
   const names = [...new Set(unchecked.map(({ check }) => check))];
   if (names.length === 0) return found.length === 0 ? [paint('no problem found', 'good')] : found;
   return [...found, `${counted(names.length, 'check')} could not run: ${names.join(', ')}`];

@@ -47,6 +47,16 @@ test('a classic queue is down with its node, whatever its record and its old sta
   });
 });
 
+test('a queue that has lost a replica is not called free of problems', async () => {
+  const placement = { leader: 'rabbit@mq1', members: ['rabbit@mq1', 'rabbit@mq2'], online: ['rabbit@mq1'] };
+  const queue = { name: 'q', type: 'quorum', state: 'running', messages: 0, messages_unacknowledged: 0, consumers: 0 };
+  const { stdout } = await ask(
+    { 'GET nodes': members, 'GET queues/%2F/q': { ...queue, ...placement } },
+    'describe-queue q',
+  );
+  expect(stdout).toMatch(/rabbit@mq2 \(offline\)\n.*Health +A replica is offline/s);
+});
+
 test('describe-queue invents nothing for the parts that are forbidden or late', async () => {
   const queue = { name: 'q', type: 'quorum', leader: 'rabbit@mq1', members: ['rabbit@mq1'], state: 'running' };
   const answers = {
