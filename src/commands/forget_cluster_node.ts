@@ -32,7 +32,7 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
   ];
 
   override async run(): Promise<Result> {
-    const { args, flags, settings, cluster, interactive, note } = this.context;
+    const { args, flags, settings, cluster, interactive, onTerminal, note } = this.context;
     const isDryRun = flags['dry-run'];
     // Its answer would be "ok", as if the node were forgotten.
     const skipsTool = isDryRun && flags.output !== undefined;
@@ -45,7 +45,8 @@ export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClus
       note((await describeForgetting(request, Infinity)).text);
       return skipsTool ? nothing : tool;
     }
-    if (interactive && !flags.yes) await this.#ask(request);
+    // A script that names the node may have been started from a terminal.
+    if ((settings.nodeGiven ? onTerminal : interactive) && !flags.yes) await this.#ask(request);
     // --if-exists turns the refusal of a short name into a success.
     if (flags['if-exists'] && !args.member.includes('@')) {
       const hint = await explainName(request);

@@ -55,12 +55,14 @@ const expression = `true = rabbit:is_running(),
       [{members, Members}] = Type:info(Q, [members]), Members;
     (_, Q) -> [amqqueue:qnode(Q) || amqqueue:get_exclusive_owner(Q) =:= none]
   end,
+  Mirrors = fun(Q) -> try [node(P) || P <- amqqueue:get_sync_slave_pids(Q)] catch _:_ -> [] end end,
   io:put_chars([io_lib:format("loses ~s ~s ~s ~s~n",
       [case All of [_] -> copy; _ -> majority end, Type, base64:encode(Vhost), base64:encode(Name)]) ||
     {{resource, Vhost, queue, Name}, Q} <- lists:keysort(1, maps:to_list(Queues)),
     Type <- [amqqueue:get_type(Q)],
     All <- [Copies(Type, Q)],
     lists:member(Gone, All),
+    [N || N <- Mirrors(Q), N =/= Gone, lists:member(N, Running)] =:= [],
     2 * length([N || N <- All -- [Gone], lists:member(N, Running), Serves(Type, amqqueue:get_pid(Q), N)]) =< length(All)]),
   io:format("runs ~s~n", [lists:member(Gone, Running)]),
   losses_listed.`.replace(/\n\s*/g, ' ');

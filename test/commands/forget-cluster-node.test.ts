@@ -22,6 +22,7 @@ interface Given {
   readonly nodeGiven?: boolean;
   /** The answer on a terminal. Without one, the command runs in a script. */
   readonly agrees?: boolean;
+  readonly isPiped?: boolean;
   /** What a node lists as members, if not all. With an empty list, it is down. */
   readonly views?: Readonly<Record<string, readonly string[]>>;
   readonly evaluated?: string;
@@ -50,6 +51,7 @@ async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}l
     cluster: { name: 'prod', nodes, api: fakeApi({}), named: async () => [] },
     node: nodes[0],
     interactive: given.agrees !== undefined,
+    onTerminal: given.agrees !== undefined && !given.isPiped,
     note: (line: string) => seen.notes.push(line),
     confirm: async (question: string) => seen.questions.push(question) > 0 && given.agrees,
     nodeTool: (options?: NodeToolOptions) => ({
@@ -68,7 +70,12 @@ async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}l
   return { ...seen, end };
 }
 
+it('asks nothing with -n if its output is captured', async () => {
+  expect(await forget({ nodeGiven: true, agrees: false, isPiped: true })).toMatchObject({ questions: [], end: 0 });
+});
+
 it.each([
+  ['a node of another cluster', { views: { [mq1]: [mq1, 'rabbit@other'] } }],
   ['the member', { member: mq1 }],
   ['a node that is down', { views: { [mq1]: [] } }],
   ['a node that has lost its data', { views: { [mq1]: [mq1] } }],

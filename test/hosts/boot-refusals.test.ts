@@ -7,14 +7,17 @@ import { typeLine } from './typed-lines.js';
 
 const file = '/etc/rabbitmq/conf.d/90-test.conf';
 
-withOwnLab({ suite: '4.2', hosts: 2, prefix: 'bor' }, 'what the cluster refuses at boot', (lab) => {
+withOwnLab({ suite: '4.2', hosts: 3, prefix: 'bor' }, 'what the cluster refuses at boot', (lab) => {
   const host = (index: number) => lab().hosts[index] as LabHost;
   const type = async (line: string, code = 0) =>
     (await typeLine(lab(), `rabbitctl ${line}`, code)).replace(/\s+/g, ' ');
-  const write = (path: string, input: string) =>
-    host(1).run(['install', '-D', '-m', '644', '/dev/stdin', path], { input });
+  const write = async (path: string, input: string) =>
+    expect(await host(1).run(['sh', '-c', 'cat >"$1"', 'sh', path], { input })).toMatchObject({ code: 0 });
   const boots = async () => (await host(1).run(['systemctl', 'restart', 'rabbitmq-server'])).code === 0;
-  beforeAll(() => lab().formCluster());
+  beforeAll(async () => {
+    await lab().formCluster();
+    await host(1).run(['mkdir', '-p', '/etc/rabbitmq/conf.d']);
+  });
 
   test('a deprecated feature that is denied while in use', async () => {
     const connection = await connect({ hostname: host(0).address, username: lab().username, password: lab().password });

@@ -24,15 +24,17 @@ export async function findRemainingMember(cluster: Cluster, member: string): Pro
   const isMissing = ({ name }: Node) => Number(view?.missing.includes(name) === true);
   const candidates = [...known].filter(({ name }) => name !== member).toSorted((a, b) => isMissing(a) - isMissing(b));
   const failures: string[] = [];
-  let stranger: Node | undefined;
+  let [clustered, alone]: (Node | undefined)[] = [];
   for (const node of candidates) {
     const members = await sortedMembersViaTool(node).catch((error: unknown) => {
       failures.push(`${node.name}: ${reasonOf(error)}`);
     });
     if (members === undefined) continue;
-    if (members.includes(fullName(member, node)) || members.length > 1) return node;
-    stranger ??= node;
+    if (members.includes(fullName(member, node))) return node;
+    if (members.length > 1) clustered ??= node;
+    else alone ??= node;
   }
+  const stranger = clustered ?? alone;
   if (stranger !== undefined) return stranger;
   throw new Unavailable(`no other member of ${cluster.name} answers, so ${member} was not forgotten`, {
     hint: lines(...failures, `To find the cause: ${commandToType('doctor')}`),
@@ -80,7 +82,7 @@ const fullName = (member: string, { name }: Node): string =>
   member.includes('@') ? member : `${member}@${hostOf(name)}`;
 
 const askAnother = (member: string): string =>
-  `${member} cannot forget itself. Omit -n, or name a member that stays with it.`;
+  `${member} cannot forget itself. Give the full name of the node to remove, and omit -n or set it to one of the remaining nodes.`;
 
 function describeStranger({ node, member }: Forgetting, members: readonly string[]): string {
   const [named, another] = members.filter((name) => matchingNode(member, [name], true) !== undefined);

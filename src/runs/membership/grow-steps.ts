@@ -145,7 +145,9 @@ async function checkReplicas(
   }
   // The node may learn of its replicas later than its peers.
   const expected = copies.filter(({ members }) => members.length > 1).length;
-  const obstacle = (await describeUnreadableStreams(copies, member)) ?? (await lag.measure(progressed, expected));
+  const obstacle =
+    (await describeUnreadableStreams(copies, member, engine.plan.options.kind === 'add-node')) ??
+    (await lag.measure(progressed, expected));
   return obstacle ?? (!(await initialSyncPending(member)) || 'quorum queue replicas are still synchronising');
 }
 
@@ -157,6 +159,7 @@ async function checkReplicas(
 async function describeUnreadableStreams(
   copies: readonly QueueCopies[],
   member: Member,
+  isAdded: boolean,
 ): Promise<Remaining | undefined> {
   const stream = copies.find(({ type }) => type === 'stream');
   if (stream === undefined) return undefined;
@@ -164,8 +167,9 @@ async function describeUnreadableStreams(
   const { code, stdout } = await member.node.tool('rabbitmq-streams', args, { quiet: true, deadline: 120_000 });
   if (code === 0 && Array.isArray(parseToolJson(stdout))) return undefined;
   const reason = `the node does not serve streams yet: rabbitmq-streams stream_status failed for ${stream.name} on ${member.name} with code ${code}`;
+  if (!isAdded) return { reason, left: 1, unit: 'coordinator' };
   const hint = lines(
-    'A node that has joined with the stream coordinator of an earlier membership never serves streams. In that case, abort this run, then remove the node and add it again:',
+    'If this node was a member before, was forgotten and has joined again without this run, it may have kept its old stream coordinator, and then never serves streams. Only in that case, abort this run, then remove the node and add it again:',
     `  ${commandToType('remove-node', [member.name])}`,
     `  ${commandToType('add-node', [member.name], { 'with-replicas': true })}`,
   );

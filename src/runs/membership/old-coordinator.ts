@@ -16,7 +16,7 @@ export async function deleteOldCoordinator(context: NodeContext): Promise<void> 
   await leaveCoordinator(context, context.report, context.state);
   const deletion = withRaSystem('ok = ra:force_delete_server(coordination, {rabbit_stream_coordinator, node()})');
   await runStepTool(context, context.member, 'rabbitmqctl', 'eval', deletion);
-  context.note('deleted its old stream coordinator, which would have kept it out of that of the cluster');
+  context.note('deleted its old stream coordinator. With that data, the node could not have served streams');
 }
 
 /** `stop_app` also stops the Ra system that has the coordinator's data. */
