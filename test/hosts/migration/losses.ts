@@ -99,7 +99,8 @@ export function describeLosses(lab: () => Lab): void {
       const second = first === 'jobs' ? 'orders' : 'jobs';
       expect(await ends(75, ['resume', '--accept'])).toContain(`queue ${second} would hold 20 messages`);
       await limitBoth(`^${first}$`);
-      await ends(0, ['resume']);
+      expect(await ends(75, ['resume'])).toContain(`counted: ${first} (20 before the move, 5 after it)\n`);
+      await ends(0, ['resume', '--accept']);
       expect(bodies(await scene.drain(second, scene.into))).toEqual(numbers(20));
       expect(await scene.drain(first ?? '', scene.into)).toHaveLength(5);
     });
