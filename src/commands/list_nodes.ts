@@ -46,6 +46,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
     const { nodes, unknown } = await listNodeRows(cluster, names);
     for (const line of unknown) note(folded(visible(`Warning: cannot show ${line}`)));
     const rows = nodes.map((node) => names.map((name) => node[name] ?? unknownCell));
-    return { kind: 'rows', columns: names, rows, streamed: false, view: nodeTable(names) };
+    const view = nodeTable(names, names.join() === defaults.join());
+    return { kind: 'rows', columns: names, rows, streamed: false, view };
   }
 }

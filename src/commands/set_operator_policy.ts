@@ -1,7 +1,7 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
-import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
+import { operatorPolicyDefinition, policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
 import { confirmPolicyWrite, explainRefusedPolicy } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 
@@ -11,7 +11,11 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;
-  static override args = { ...policyArguments, name: naming('operator-policy', policyArguments.name) };
+  static override args = {
+    ...policyArguments,
+    name: naming('operator-policy', policyArguments.name),
+    definition: operatorPolicyDefinition,
+  };
   static override flags = policyOptions;
   static override showsDryRun = true;
   static override examples = [

@@ -13,15 +13,18 @@ export interface DeadLetters {
   readonly exchange: string | null;
   /** Null if each message keeps its own key. */
   readonly routing_key: string | null;
-  /** `depends`: the key or the headers of a message decide whether it reaches a queue. */
-  readonly outcome: 'not-configured' | 'missing-exchange' | 'no-queue' | 'depends' | 'queue';
+  /**
+   * `depends`: the key or the headers of a message decide whether it reaches a queue.
+   * `cycle`: the route leads only back to the queue itself.
+   */
+  readonly outcome: 'not-configured' | 'missing-exchange' | 'no-queue' | 'cycle' | 'depends' | 'queue';
   readonly queues: readonly string[];
 }
 
 /** Finds out whether the dead letters of a queue end in a queue. Throws API errors. */
 export async function followDeadLetters(
   api: ManagementApi,
-  { vhost = '' }: Queue,
+  { vhost = '', name }: Queue,
   settings: readonly Setting[],
   policies: readonly Policy[],
 ): Promise<DeadLetters> {
@@ -37,6 +40,7 @@ export async function followDeadLetters(
   if (exchange === undefined) return ending('not-configured');
   if (exchange === '') {
     if (routingKey === undefined) return ending('depends');
+    if (routingKey === name) return ending('cycle', [name]);
     const exists = routingKey !== '' && (await isFound(getDefinition(api, vhost, routingKey)));
     return exists ? ending('queue', [routingKey]) : ending('no-queue');
   }
@@ -44,7 +48,9 @@ export async function followDeadLetters(
   if (!routes.has(exchange)) return ending('missing-exchange');
   const queues = reachedQueues(routes, { exchange, routingKey });
   if (queues.length === 0) return ending('no-queue');
-  return ending(reachedQueues(routes, { exchange, routingKey }, mustMatch).length > 0 ? 'queue' : 'depends', queues);
+  const isOther = (queue: string) => queue !== name;
+  if (!queues.some(isOther)) return ending('cycle', queues);
+  return ending(reachedQueues(routes, { exchange, routingKey }, mustMatch).some(isOther) ? 'queue' : 'depends', queues);
 }
 
 /** Reads only the exchanges that follow `first`, because the list of all bindings has one for every queue. */

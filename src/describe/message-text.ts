@@ -80,10 +80,11 @@ function deathsInWords(history: unknown): readonly string[] | undefined {
 }
 
 function bodyOf({ payload = '', payload_bytes: total, payload_encoding: encoding }: Message, limit: number) {
-  const isBinary = encoding === 'base64';
-  const received = Buffer.from(payload, isBinary ? 'base64' : 'utf8');
+  const received = Buffer.from(payload, encoding === 'base64' ? 'base64' : 'utf8');
   const shown = received.subarray(0, limit);
   const whole = total ?? received.length;
+  // The broker cuts a body before it chooses the encoding, so a cut inside a character makes text arrive in Base64.
+  const isBinary = encoding === 'base64' && !(received.length < whole && isStartOfText(received));
   const size = [
     whole < 1000 ? counted(whole, 'byte') : formatBytes(whole),
     ...(isBinary ? ['not UTF-8, shown in Base64'] : []),
@@ -94,6 +95,15 @@ function bodyOf({ payload = '', payload_bytes: total, payload_encoding: encoding
   // In a stream, the decoder holds back a character that the limit has cut.
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(shown, { stream: true });
   return { size, body: (shown.length <= 1024 * 1024 && indentJson(text)) || text };
+}
+
+function isStartOfText(bytes: Buffer): boolean {
+  try {
+    new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Changes only white space, so that numbers, escapes and repeated keys stay as they were sent. Undefined for other text. */

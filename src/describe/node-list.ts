@@ -85,6 +85,8 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[])
       maintenance,
     };
   };
+  if (columns.includes('maintenance') && members.some((one) => one.running && one.being_drained === undefined))
+    gaps.add('maintenance', 'the server does not report it over HTTP');
   const nodes = await Promise.all(members.map(rowOf));
   return { nodes: nodes.toSorted((one, other) => (one.name < other.name ? -1 : 1)), unknown: gapLines(gaps.all) };
 }

@@ -3,20 +3,23 @@ import { type Rows, unknownCell } from '../format/result.js';
 import { drawTable } from '../format/terminal-table.js';
 import { formatAge, formatBytes } from '../watch/format-numbers.js';
 
-/** The table of `list_nodes` for a terminal. To fit 80 columns, a figure shares its cell with its limit. */
+/**
+ * The table of `list_nodes` for a terminal. To fit 80 columns, a figure shares its cell with its limit, and among the
+ * default columns `state` includes alarms and maintenance.
+ */
 export const nodeTable =
-  (columns: readonly string[]): NonNullable<Rows['view']> =>
+  (columns: readonly string[], areDefault: boolean): NonNullable<Rows['view']> =>
   (rows, options) => {
     const has = (...names: readonly string[]) => names.every((name) => columns.includes(name));
     const pairs = limits.filter(({ figure, limit }) => has(figure, limit));
-    const joined = [...pairs.map(({ limit }) => limit), ...(has('state') ? ['alarms', 'maintenance'] : [])];
+    const joined = [...pairs.map(({ limit }) => limit), ...(areDefault ? ['alarms', 'maintenance'] : [])];
     const shown = columns.filter((column) => !joined.includes(column));
     const pairOf = (column: string) => pairs.find(({ figure }) => figure === column);
     const cells = rows.map((row) => {
       const get = (column: string) => row[columns.indexOf(column)];
       return shown.map((column): Term => {
         const [value = unknownCell, pair] = [get(column), pairOf(column)];
-        if (column === 'state') return stateText(String(value), get('alarms'), get('maintenance'));
+        if (column === 'state' && areDefault) return stateText(String(value), get('alarms'), get('maintenance'));
         if (typeof value !== 'number') return value;
         if (pair !== undefined) return `${briefSize(value)}/${briefSize(get(pair.limit))}`;
         if (/^(memory_(used|limit)|disk)/.test(column)) return formatBytes(value);
@@ -43,6 +46,7 @@ const briefSize = (bytes: Term | undefined): string =>
 function stateText(state: string, alarms: Term | undefined, maintenance: Term | undefined): string {
   const troubles = [
     ...(state === 'down' ? [state] : []),
+    ...(state !== 'down' && !Array.isArray(alarms) ? [state, 'alarms unknown'] : []),
     ...(Array.isArray(alarms) && alarms.length > 0 ? [`${alarms.join('+')} alarm`] : []),
     ...(maintenance === true ? ['maintenance'] : []),
   ];

@@ -113,6 +113,8 @@ function deadLetterText({ exchange, routing_key: key, outcome, queues }: DeadLet
   if (outcome === 'queue') return `${route}, and end in ${paint(names, 'good')}`;
   if (outcome === 'missing-exchange') return `${route}, ${paint('but that exchange does not exist', 'bad')}`;
   if (outcome === 'no-queue') return `${route}, ${paint('but reach no queue from there', 'bad')}`;
+  if (outcome === 'cycle')
+    return `${route}, ${paint('but lead only back to this queue', 'bad')}. RabbitMQ drops expired and pushed-out messages in such a cycle, and rejected ones return`;
   const end = queues.length === 0 ? 'a queue only if their key names one' : `${names} only if a binding matches them`;
   return `${route}, and ${paint(`reach ${end}`, 'warn')}`;
 }
@@ -148,5 +150,6 @@ function healthLines({ findings, not_checked: unchecked }: Part<'health'>, queue
     found.push(`${paint('A replica is offline.', 'warn')} See why: ${commandToType('health')}`);
   const names = [...new Set(unchecked.map(({ check }) => check))];
   if (names.length === 0) return found.length === 0 ? [paint('no problem found', 'good')] : found;
-  return [...found, `${counted(names.length, 'check')} could not run: ${names.join(', ')}`];
+  const reasons = gapLines(unchecked.map(({ check, reason }) => ({ subject: check, reason })));
+  return [...found, `${counted(names.length, 'check')} could not run:`, ...reasons.map((line) => `  ${brief(line)}`)];
 }

@@ -142,8 +142,11 @@ function ratesOf(
   };
   // Only channels count messages. Dead letters and the clients of other protocols have none.
   const hasOtherReaders = rate('deliver_get', false) === 0 && consumers.some((one) => one.shares_channel === null);
+  // Messages arrive if the queue shrinks clearly more slowly than consumers empty it. Reading does not empty a stream.
+  const removals = queue.type === 'stream' ? [] : ['ack', 'deliver_no_ack', 'get_no_ack'];
+  const leaving = messageRate(queue, removals, 'messages') ?? 0;
   const rates = {
-    publish_rate: rate('publish', (rateOf(queue, 'messages') ?? 0) > 0),
+    publish_rate: rate('publish', (rateOf(queue, 'messages') ?? 0) + leaving > leaving / 10),
     deliver_rate: rate('deliver_get', hasOtherReaders),
     ack_rate: rate('ack', hasOtherReaders),
     redeliver_rate: rate('redeliver', hasOtherReaders),

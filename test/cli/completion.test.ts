@@ -35,6 +35,8 @@ describe('policy keys', () => {
     ['rabbitctl change-queue orders --set x-mess', ['x-message-ttl=']],
     [`rabbitctl set_policy limit . '{"mess`, ['{"message-ttl":']],
     [`rabbitctl set_operator_policy limit . '{"max-length":5, "max-le`, ['{"max-length":5, "max-length-bytes":']],
+    [`rabbitctl set_operator_policy limit . '{"dead`, []],
+    [`rabbitctl set_policy limit . '{"dead-letter-e`, ['{"dead-letter-exchange":']],
     [`rabbitctl set_policy limit . '{"dead-letter-exchange":"mess`, []],
   ])('%s', async (line, found) => {
     expect(await bash(line)).toEqual(found);

@@ -50,3 +50,12 @@ test('says where it cuts a body, and cuts no character in two', () => {
     '9 bytes; not UTF-8, shown in Base64; cut after 2 B\n    AP8=\n',
   );
 });
+
+test('a text that the broker has cut inside a character is still text', () => {
+  const message = {
+    payload: Buffer.from('grün').subarray(0, 3).toString('base64'),
+    payload_encoding: 'base64',
+  } as const;
+  expect(block({ ...message, payload_bytes: 5 })).toContain('5 bytes; cut after 3 B\n    gr\n');
+  expect(block({ ...message, payload_bytes: 3 })).toContain('not UTF-8');
+});

@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { nodeTable } from '../../src/describe/node-table.js';
+import { painter } from '../../src/format/colours.js';
+import { unknownCell } from '../../src/format/result.js';
 import { json } from '../api/servers.js';
 import { type Answer, broker } from '../cli/broker.js';
 import { run } from '../cli/world.js';
@@ -70,4 +73,82 @@ test('describe-queue invents nothing for the parts that are forbidden or late', 
   for (const key of ['messages', 'publish_rate', 'settings', 'policies', 'bindings', 'dead_letters', 'consumers'])
     expect(described[key], key).toBeNull();
   expect(described.health.not_checked).toContainEqual(expect.objectContaining({ check: 'queue-length' }));
+});
+
+const classic = { vhost: '/', name: 'q', type: 'classic', node: 'rabbit@mq1', state: 'running', messages: 7 };
+
+test.each([
+  ['classic', 'ack', 0, null],
+  ['classic', 'deliver_no_ack', -100, null],
+  ['classic', 'ack', -490, 0],
+  ['stream', 'ack', 0, 0],
+])(
+  'a %s queue with 500 of %s and a growth of %d per second has the publish rate %s',
+  async (type, key, rate, shown) => {
+    const queue = {
+      ...classic,
+      type,
+      messages_details: { rate },
+      message_stats: { [`${key}_details`]: { rate: 500 } },
+    };
+    const overview = {
+      node: 'rabbit@mq1',
+      rabbitmq_version: '4.0.5',
+      management_version: '4.0.5',
+      erlang_version: '27.2',
+      cluster_name: 'lab',
+      rates_mode: 'basic',
+    };
+    const { stdout } = await ask({ 'GET overview': overview, 'GET queues/%2F/q': queue }, 'describe-queue q -o json');
+    const described = JSON.parse(stdout);
+    expect(described.publish_rate).toBe(shown);
+    expect(JSON.stringify(described.unknown).includes('AMQP 0-9-1')).toBe(shown === null);
+  },
+);
+
+test.each([
+  ['', [], 'cycle'],
+  ['shop', ['q'], 'cycle'],
+  ['shop', ['q', 'dead'], 'queue'],
+])('dead letters to exchange "%s" with the bindings %j have the outcome %s', async (exchange, bound, outcome) => {
+  const args = { 'x-dead-letter-exchange': exchange, 'x-dead-letter-routing-key': 'q' };
+  const answers = {
+    'GET queues/%2F/q': { ...classic, arguments: args },
+    'GET policies/%2F': [],
+    'GET operator-policies/%2F': [],
+    'GET exchanges/%2F/shop': { name: 'shop', vhost: '/', type: 'fanout' },
+    'GET exchanges/%2F/shop/bindings/source': bound.map((destination) => ({
+      source: 'shop',
+      destination,
+      destination_type: 'queue',
+    })),
+  };
+  expect(JSON.parse((await ask(answers, 'describe-queue q -o json')).stdout).dead_letters.outcome).toBe(outcome);
+  expect(/drops\s+expired/.test((await ask(answers, 'describe-queue q')).stdout)).toBe(outcome === 'cycle');
+});
+
+test('describe-queue says why a check could not run', async () => {
+  const answers = { 'GET nodes': members, 'GET queues/%2F/q': { ...classic, type: 'quorum', messages: undefined } };
+  const { health } = JSON.parse((await ask(answers, 'describe-queue q -o json')).stdout);
+  const text = (await ask(answers, 'describe-queue q')).stdout.replace(/\s+/g, ' ');
+  expect(text.match(/could not run:.*? Unknown /)?.[0]).toContain(`: ${health.not_checked[0].reason}`);
+});
+
+test('list_nodes warns if the server does not report maintenance, and only if that column is shown', async () => {
+  const answers = { 'GET nodes': [{ name: 'rabbit@mq1', running: true }] };
+  expect((await ask(answers, 'list_nodes maintenance')).stderr).toContain('cannot show maintenance');
+  expect((await ask(answers, 'list_nodes state')).stderr).toBe('');
+});
+
+test('the table of nodes says that alarms are unknown, and keeps the columns that were asked for', () => {
+  const layout = { width: 80, paint: painter(false), silent: false, tableHeaders: true };
+  const rows = [
+    ['running', unknownCell],
+    ['running', []],
+    ['down', unknownCell],
+    ['running', ['disk']],
+  ];
+  const table = (areDefault: boolean) => [...nodeTable(['state', 'alarms'], areDefault)(rows, layout)].join('');
+  expect(table(true)).toBe('state\nrunning, alarms unknown\nrunning\ndown\ndisk alarm\n');
+  expect(table(false)).toMatch(/^state +alarms\nrunning +unknown\n.*\nrunning +\S*disk\S*\n$/s);
 });

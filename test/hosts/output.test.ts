@@ -107,7 +107,10 @@ function describeOutput(lab: () => Lab, version: string): void {
   const wide = commands.filter(({ definition }) => definition.wideColumns !== undefined);
   test.each(wide)('$name -o wide needs only HTTP', async ({ name, definition }) => {
     const { stdout, stderr } = await rabbitctl(name, '-o', 'wide');
-    expect([stdout.split('\n')[0]?.trim().split(/ +/).join(' '), stderr]).toEqual([definition.wideColumns, '']);
+    // 3.8 and 3.10 do not report whether a node is drained.
+    const notes =
+      compareVersions(version, '3.11.0') < 0 ? stderr.replace(/^Warning: cannot show maintenance: .*\n/m, '') : stderr;
+    expect([stdout.split('\n')[0]?.trim().split(/ +/).join(' '), notes]).toEqual([definition.wideColumns, '']);
   });
 
   test('--all-nodes names the node', async () => {

@@ -1,7 +1,7 @@
 import type { NameKind } from '../../cluster/live-names.js';
 import { policyKeys } from '../../versions/refusals/accepted-keys.js';
 import type { Argument, Flag } from '../flags/input.js';
-import { policyArguments } from '../flags/topology.js';
+import { operatorPolicyDefinition, policyArguments } from '../flags/topology.js';
 
 /** The source of completions for one position in a command line. */
 export type CompletionSource =
@@ -41,6 +41,8 @@ export function sourceOfArgument(name: string, spec: Argument, before: readonly 
   if (spec.verbatim === true && before.length > 0) return nowhere;
   if (spec.choices !== undefined) return { from: 'words', words: spec.choices };
   if (spec === policyArguments.definition) return { from: 'keys', keys: [...policyKeys.keys()] };
+  if (spec === operatorPolicyDefinition)
+    return { from: 'keys', keys: [...policyKeys].flatMap(([key, { operator }]) => (operator ? key : [])) };
   return spec.names === undefined ? (argumentSources[name] ?? nowhere) : names(spec.names);
 }
 

@@ -101,6 +101,9 @@ export const policyArguments = {
   definition: json('policy definition, as JSON'),
 };
 
+/** The same argument as an object of its own, by which completion knows to offer fewer keys. */
+export const operatorPolicyDefinition = { ...policyArguments.definition };
+
 export const policyOptions = {
   vhost,
   priority: integer('policy priority; the highest wins', 0),
