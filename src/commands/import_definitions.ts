@@ -3,7 +3,7 @@ import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
-import { confirmPolicyWrites } from '../cli/support/policy-writes.js';
+import { confirmPolicyWrites, confirmUnreadPolicies } from '../cli/support/policy-writes.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
 import { JsonSyntaxError } from '../definitions/json-scanner.js';
@@ -89,8 +89,8 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const { api } = cluster;
     if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
-    if (placed !== undefined)
-      await confirmPolicyWrites(this.context, policyWritesOf(placed), 'Import the file anyway?');
+    if (placed === undefined) await confirmUnreadPolicies(this.context, 'Import the file anyway?');
+    else await confirmPolicyWrites(this.context, policyWritesOf(placed), 'Import the file anyway?');
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.js');

@@ -92,11 +92,11 @@ export function* dryRunLines(report: Report): Generator<string, void> {
     ...(skipped.length > 0 ? [`${skipped.length} would be skipped`] : []),
     ...(refused.length > 0 ? [`${refused.length} would be refused`] : []),
   ];
-  yield `${totals.join('; ')}. ${left} found only in the cluster would be kept.\n`;
   if (left > 0) {
     const more = andMore(left - 5, ' ', ' (diff-definitions lists them)').join('');
     yield line(`Only in the cluster: ${stays.first(5).map(objectText).join(', ')}${more}.`);
   }
+  yield `${totals.join('; ')}. ${left} found only in the cluster would be kept.\n`;
   if (refused.length > 0) yield 'The import would fail at the first refused object and keep the objects before it.\n';
 }
 

@@ -50,18 +50,26 @@ export interface Loss {
   readonly messages: number | undefined;
   /** False if the queue only loses its dead letter exchange. */
   readonly isByLimit: boolean;
+  /** Present if the loss remains when the queue is empty. */
+  readonly lasting?: {
+    readonly keys: readonly string[];
+    /** A policy for this queue alone that avoids the loss. Undefined if its present keys are not enough for that. */
+    readonly shield: { readonly priority: number; readonly definition: Settings } | undefined;
+  };
 }
 
 /**
  * Says what writing these policies in this order would do to the queues that exist, or to those that `concerns` selects. Every writer
  * of policies asks this first. Where the broker's choice of a policy is open, the worst counts. Writes that change
- * nothing, and virtual hosts that do not exist, are skipped. Throws API errors.
+ * nothing, and virtual hosts that do not exist, are skipped. Throws API errors, but gives those of a single virtual
+ * host to `onFailure`, if there is one.
  */
 export async function judgePolicyWrites(
   api: ManagementApi,
   writes: readonly PolicyWrite[],
   version: string,
   concerns: (queue: { readonly vhost: string; readonly name: string }) => boolean = () => true,
+  onFailure?: (error: unknown) => void,
 ): Promise<PolicyJudgement> {
   const byVhost = groupByVhost(writes);
   const read = byVhost.size > 10 ? await readAllPolicies(api) : (vhost: string) => readVhostPolicies(api, vhost);
@@ -71,7 +79,9 @@ export async function judgePolicyWrites(
       return stored ? await judgeVhost(api, vhost, stored, own, version, concerns) : harmless;
     } catch (error) {
       if (error instanceof NotFound) return harmless;
-      throw error;
+      if (onFailure === undefined) throw error;
+      onFailure(error);
+      return harmless;
     }
   });
   return { changed: judged.flatMap(({ changed }) => changed), losses: judged.flatMap(({ losses }) => losses) };
@@ -106,6 +116,12 @@ export function policyWritesOf({ objects }: { readonly objects: DefinedObjects }
     );
   return [
     ...writes('policies', records('policies')),
+    ...writes(
+      'policies',
+      records('parameters')
+        .filter(({ component }) => component === 'policy')
+        .map(operatorPolicyOf),
+    ),
     ...writes('operator-policies', records('parameters').filter(isOperatorPolicy).map(operatorPolicyOf)),
   ];
 }
@@ -163,7 +179,9 @@ async function judgeVhost(
     // A length limit acts at once, even if the next write lifts it.
     const limits = { ...last, 'max-length': passing['max-length'], 'max-length-bytes': passing['max-length-bytes'] };
     const tighter = limitKeys.filter((key) => limits[key] < old[key]);
-    return { ...user, keys, limits, last, tighter, losesRoute: old.deadLetters && !last.deadLetters };
+    const shielded = tightest(merged([ofPolicy.before], ofOperator.meanwhile));
+    const kept = limitKeys.every((key) => shielded[key] >= old[key]) ? ofPolicy.before : undefined;
+    return { ...user, keys, limits, last, tighter, kept, losesRoute: old.deadLetters && !last.deadLetters };
   });
   const tightened = new Set(outcomes.flatMap(({ tighter }) => tighter));
   const totals = { columns: 'name,state,messages_ready', disable_stats: true, enable_queue_totals: true };
@@ -173,7 +191,8 @@ async function judgeVhost(
       ? listInTime(api, vhost, { columns: 'name,messages_ready,message_bytes_ready' })
       : undefined,
   ]);
-  const losses = outcomes.flatMap(({ name, type, limits, last, tighter, losesRoute }) => {
+  const priority = [...own.keys()].reduce((highest, one) => Math.max(highest, one.priority), 0) + 1;
+  const losses = outcomes.flatMap(({ name, type, limits, last, tighter, kept, losesRoute }) => {
     const hits = tighter.flatMap((key) => {
       const hit = lossAt(key, limits, { ...counts?.get(name), type }, samples?.get(name));
       const when = limits[key] < last[key] ? ', before a later policy raises that limit again' : '';
@@ -182,12 +201,14 @@ async function judgeVhost(
     const all = losesRoute ? [...hits, lostRoute] : hits;
     if (all.length === 0) return [];
     const isKnown = all.every(({ messages }) => messages !== undefined);
+    const keys = [...(type === 'stream' ? tighter : []), ...(losesRoute ? ['dead-letter-exchange'] : [])];
     return {
       vhost,
       queue: name,
       text: `queue ${JSON.stringify(name)} in ${vhost}: ${all.map(({ text }) => text).join('; ')}`,
       messages: isKnown ? Math.max(...all.map(({ messages }) => Number(messages))) : undefined,
       isByLimit: hits.length > 0,
+      ...(keys.length > 0 && { lasting: { keys, shield: kept && { priority, definition: kept } } }),
     };
   });
   const changed = outcomes.flatMap(({ name, keys }) => (keys.length === 0 ? [] : { vhost, queue: name, keys }));

@@ -6,6 +6,7 @@ import { duration } from '../format/time-text.js';
 import type { Settings } from '../queues/quorum/settings.js';
 import { lengthLimitsOf } from '../queues/rules/room.js';
 import { isServing } from '../queues/shards.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export const limitKeys = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'max-age'] as const;
 type LimitKey = (typeof limitKeys)[number];
@@ -17,11 +18,13 @@ export const none = Number.POSITIVE_INFINITY;
 export function limitsOf(queue: Queue, policy: Settings, version: string): Limits {
   const { type, arguments: declared = {} } = queue;
   const given = (key: string) => [policy[key], declared[`x-${key}`]].filter((one) => one !== undefined);
-  // For a stream, the policy replaces the argument.
+  const policyReplacesArgument = (key: string) =>
+    type === 'stream' ||
+    (type === 'quorum' && key === 'expires' && hasFeature(version, 'quorum_expires_of_policy_wins'));
   const inForce = (key: string, parse: (value: unknown) => number = Number) =>
     Math.min(
       ...given(key)
-        .slice(0, type === 'stream' ? 1 : 2)
+        .slice(0, policyReplacesArgument(key) ? 1 : 2)
         .map(parse),
     );
   const refuses = lengthLimitsOf(queue, policy, version).overflow !== 'drop-head';

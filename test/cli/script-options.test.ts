@@ -53,7 +53,10 @@ describe('--retry', () => {
       { 'DELETE policies/%2F/p': fault, 'PUT queues/%2F/q': fault },
       'clear_policy p --retry 1h',
     );
-    expect(ran).toMatchObject({ code: 69, requests: ['GET whoami%2F', 'DELETE policies/%2F/p'] });
+    expect([ran.code, ran.requests.filter((line) => !line.startsWith('GET '))]).toEqual([
+      69,
+      ['DELETE policies/%2F/p'],
+    ]);
     const declared = await overHttp({ 'PUT queues/%2F/q': fault }, 'declare_queue q --retry 1h');
     expect(declared).toMatchObject({ code: 69, requests: ['GET whoami%2F', 'PUT queues/%2F/q'] });
   });

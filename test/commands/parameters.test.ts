@@ -91,7 +91,10 @@ describe('operator policies', () => {
 
   it('are listed and set through their own route', async () => {
     const { seen } = await runCommand(setOperatorPolicy, { args, flags, answers: { [route]: undefined } });
-    expect(seen[0]).toMatchObject({ request: route, body: { definition: { 'max-length': 1 }, 'apply-to': 'queues' } });
+    expect(seen.at(-1)).toMatchObject({
+      request: route,
+      body: { definition: { 'max-length': 1 }, 'apply-to': 'queues' },
+    });
     const answers = { 'GET operator-policies/%2F': [{ vhost: '/', name: 'o', definition: {} }] };
     const { result } = await runCommand(listOperatorPolicies, { answers });
     expect(rowsOf(result)).toEqual([['/', 'o', '', 'all', '{}', 0]]);

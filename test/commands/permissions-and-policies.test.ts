@@ -55,7 +55,12 @@ describe('set_policy', () => {
 
   it('sends everything that was given', async () => {
     const answers = { 'PUT policies/%2F/p': undefined };
-    const { seen } = await runCommand(setPolicy, { args: sample('{"max-length":10}'), flags, answers });
+    const { seen } = await runCommand(setPolicy, {
+      args: sample('{"max-length":10}'),
+      flags,
+      answers,
+      hidesNotes: true,
+    });
     expect(seen).toEqual([
       {
         request: 'PUT policies/%2F/p',
@@ -68,7 +73,7 @@ describe('set_policy', () => {
     const definition = '{"max-length":10.0,"message-ttl":12345678901234567890,"x":[1e3,-0.0,0.5]}';
     const answers = { 'PUT policies/%2F/p': undefined };
     const { seen } = await runCommand(setPolicy, { args: sample(definition), flags, answers });
-    expect(printJson(seen[0]?.body)).toContain(`"definition":${definition}`);
+    expect(printJson(seen.at(-1)?.body)).toContain(`"definition":${definition}`);
   });
 
   it.each(['10.0', '10', '[]', 'null', '"{}"'])('refuses the definition %s with 69', async (typed) => {
@@ -98,7 +103,7 @@ it('clear_policy: exits with 69 for an unknown policy', async () => {
     args: { name: 'p' },
     answers: { 'DELETE policies/%2F/p': undefined },
   });
-  expect(requests(seen)).toEqual(['DELETE policies/%2F/p']);
+  expect(requests(seen).at(-1)).toBe('DELETE policies/%2F/p');
 });
 
 it('list_policies: the definition is JSON text', async () => {

@@ -37,7 +37,9 @@ it('lists what an import would add, change and leave alone, and what the server 
   const text = [...dryRunLines(outlook)].join('');
   expect(text).toContain('! queue there in / would not be changed: arguments.x-max-length 1 → 2');
   expect(text).toContain('1 to add, 2 to change, 1 unchanged; 1 would still differ from the file');
-  expect(text).toContain('1 found only in the cluster would be kept.\nOnly in the cluster: queue ours in /.');
+  expect(text).toMatch(
+    /\nOnly in the cluster: queue ours in \/\.\n1 to add.* 1 found only in the cluster would be kept\.\n$/,
+  );
   expect(text).not.toContain('secret');
 });
 

@@ -1,11 +1,20 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { Policy } from '../../src/api/policies.js';
 import { importedPolicyVerdicts } from '../../src/checks/preflight/imported-policies.js';
-import { confirmParameterWrite, confirmPolicyWrite, confirmPolicyWrites } from '../../src/cli/support/policy-writes.js';
-import { judgePolicyWrites, type PolicyWrite } from '../../src/definitions/policy-losses.js';
+import { invokedTool } from '../../src/cli/program.js';
+import {
+  confirmParameterWrite,
+  confirmPolicyWrite,
+  confirmPolicyWrites,
+  confirmUnreadPolicies,
+} from '../../src/cli/support/policy-writes.js';
+import { judgePolicyWrites, type PolicyWrite, policyWritesOf } from '../../src/definitions/policy-losses.js';
+import { limitKeys } from '../../src/definitions/queue-limits.js';
 import { parseDefinitions } from '../../src/definitions/read-definitions.js';
 import { TimedOut } from '../../src/errors.js';
 import { type Answers, fakeApi } from '../commands/fakes.js';
+
+vi.mock('../../src/cli/program.js', { spy: true });
 
 const policy = (name: string, priority: number, definition: Record<string, unknown>, pattern = '^inv') => ({
   vhost: '/',
@@ -68,7 +77,16 @@ describe('a plain command', () => {
     const notes: string[] = [];
     const note = (line: string) => void notes.push(line);
     const confirm = async () => false;
-    return { cluster: clusterWith([], more), flags: {}, interactive: onTerminal, onTerminal, notes, note, confirm };
+    return {
+      cluster: clusterWith([], more),
+      flags: {},
+      interactive: onTerminal,
+      onTerminal,
+      hidesNotes: false,
+      notes,
+      note,
+      confirm,
+    };
   }
 
   it('asks on a terminal', async () => {
@@ -76,6 +94,43 @@ describe('a plain command', () => {
     await expect(confirmPolicyWrite(contextOf(true), set(tight))).rejects.toThrow('not confirmed');
     await expect(confirmParameterWrite(contextOf(true), parameter)).rejects.toThrow('not confirmed');
   });
+
+  it('asks if one virtual host cannot be judged, and names the losses of the others', async () => {
+    const context = contextOf(true, { 'GET policies/a': new TimedOut('slow'), 'GET operator-policies/a': [] });
+    const unknown = { ...set(tight), vhost: 'a' };
+    await expect(confirmPolicyWrites(context, [unknown], 'Import?')).rejects.toThrow('not confirmed');
+    await expect(confirmPolicyWrites(context, [unknown, set(tight)], 'Import?')).rejects.toThrow('not confirmed');
+    expect(context.notes.at(-1)).toContain(cut);
+  });
+
+  it('asks before it imports a file that it cannot read', async () => {
+    await expect(confirmUnreadPolicies(contextOf(true), 'Import?')).rejects.toThrow('not confirmed');
+    const script = contextOf(false);
+    await confirmUnreadPolicies(script, 'Import?');
+    expect(script.notes).toEqual([expect.stringContaining('policies were not checked')]);
+  });
+
+  it('of the node tool warns without a question if stdout is redirected', async () => {
+    const context = { ...contextOf(false), interactive: true };
+    await confirmPolicyWrite(context, set(tight));
+    expect(context.notes.at(-1)).toContain(cut);
+  });
+
+  it('only writes through a link, also on a terminal', async () => {
+    const context = contextOf(true);
+    vi.mocked(invokedTool).mockReturnValueOnce('rabbitmqctl');
+    await confirmPolicyWrite(context, set(tight));
+    expect(context.notes).toEqual([]);
+  });
+
+  it.each([...limitKeys, 'overflow', 'queue-version'])(
+    'in a script reads only if %s can cost messages',
+    async (key) => {
+      const context = contextOf(false, { 'GET policies/%2F': new TimedOut('slow') });
+      await confirmPolicyWrite(context, set(policy('p', 0, { [key]: 1 })));
+      expect(context.notes).toHaveLength(key === 'queue-version' ? 0 : 1);
+    },
+  );
 
   it.each([
     [{}, cut],
@@ -96,4 +151,43 @@ it.each([
   expect(await importedPolicyVerdicts(clusterWith([], answers), objects)).toMatchObject([
     { level: 'blocker', override: 'message-loss', problem: expect.stringContaining(text) },
   ]);
+});
+
+const holding = (queue: object) => ({ 'GET queues/%2F': [{ name: 'invoices', state: 'running', ...queue }] });
+
+it.each([
+  ['3.13.7', 1],
+  ['4.0.5', 0],
+])('knows whether the expires of a policy outranks the argument of a quorum queue on %s', async (version, count) => {
+  const queue = { type: 'quorum', policy: 'week', arguments: { 'x-expires': 60_000 }, messages_ready: 7 };
+  const { api } = clusterWith([policy('week', 0, { expires: 604_800_000 })], holding(queue));
+  expect((await judgePolicyWrites(api, [clear('week')], version)).losses).toHaveLength(count);
+});
+
+it('finds a policy among the parameters of a file', () => {
+  const parameters = [{ vhost: '/', component: 'policy', name: 'tight', value: tight }];
+  expect(policyWritesOf(parseDefinitions(JSON.stringify({ parameters }), 'file'))).toMatchObject([
+    { kind: 'policies', name: 'tight', policy: { definition: tight.definition } },
+  ]);
+});
+
+it.each<[string, Policy[], Policy, RegExp]>([
+  ['classic', [], tight, /^Let consumers empty these queues/],
+  [
+    'classic',
+    [policy('dead', 0, { 'dead-letter-exchange': 'dlx' })],
+    roomy,
+    /^To keep dead-letter-exchange .* set_policy --priority 6 .*invoices-kept .*'\{"dead-letter-exchange":"dlx"\}'$/,
+  ],
+  [
+    'stream',
+    [policy('old', 0, { 'max-age': '7D' })],
+    policy('new', 1, { 'max-age': '1h' }),
+    /^To keep max-age .*"7D"\}'$/,
+  ],
+  ['stream', [], policy('new', 1, { 'max-age': '1h' }), /^To keep max-age .* change the imported policy.*\.$/],
+])('the advice for a %s queue fits its blocker (%#)', async (type, stored, imported, advice) => {
+  const cluster = clusterWith(stored, holding({ type, policy: stored[0]?.name, messages_ready: 5000 }));
+  const { objects } = parseDefinitions(JSON.stringify({ policies: [imported] }), 'backup');
+  expect(await importedPolicyVerdicts(cluster, objects)).toMatchObject([{ advice: expect.stringMatching(advice) }]);
 });

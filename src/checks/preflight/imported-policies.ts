@@ -1,7 +1,12 @@
+import { printJson } from '../../api/json.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { DefinedObjects } from '../../definitions/defined-objects.js';
-import { judgePolicyWrites, lossLines, policyWritesOf } from '../../definitions/policy-losses.js';
+import { judgePolicyWrites, type Loss, lossLines, policyWritesOf } from '../../definitions/policy-losses.js';
 import { CliError, Interrupted } from '../../errors.js';
+import { visible } from '../../format/visible.js';
+import { exactPatterns } from '../../queues/quorum/policies.js';
+import { commandToType } from '../../text/advice.js';
+import { andMore } from '../../text/first-few.js';
 import { uncheckedBlocker, type Verdict } from './verdict.js';
 
 /** Blocks a run whose import of these definitions would cost existing queues their messages or dead letter exchange. */
@@ -16,11 +21,24 @@ export async function importedPolicyVerdicts(
     const { losses } = await judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq);
     if (losses.length === 0) return [];
     const problem = lossLines('the imported policies', losses, 20).join('\n');
-    const advice = 'Let consumers empty these queues first, or give them a policy with a higher priority.';
+    const advice = adviceFor(losses);
     const found = losses.map(({ vhost, queue }) => ({ kind: 'queue' as const, vhost, name: queue }));
     return [{ ...common, level: 'blocker', problem, separator: '\n', advice, objects: found }];
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     return [{ ...uncheckedBlocker(error), ...common }];
   }
+}
+
+/** Emptying a queue does not help a stream, nor a queue that would lose its dead letter exchange. */
+function adviceFor(losses: readonly Loss[]): string {
+  const lasting = losses.flatMap(({ vhost, queue, lasting }) => (lasting ? { vhost, queue, ...lasting } : []));
+  const steps = lasting.slice(0, 20).map(({ vhost, queue, keys, shield }) => {
+    const aim = visible(`To keep ${keys.join(' and ')} of queue ${JSON.stringify(queue)} in ${vhost} unchanged`);
+    if (shield === undefined) return `${aim}, change the imported policy or operator policy that matches it.`;
+    const words = [`${queue}-kept`, exactPatterns([queue])[0]?.pattern ?? '', printJson(shield.definition)];
+    return `${aim}: ${commandToType('set_policy', words, { vhost, priority: String(shield.priority), 'apply-to': 'queues' })}`;
+  });
+  const drain = `Let consumers empty ${lasting.length > 0 ? 'the other' : 'these'} queues first, or give them a policy with a higher priority.`;
+  return [...steps, ...andMore(lasting.length - 20, ''), ...(lasting.length < losses.length ? [drain] : [])].join('\n');
 }

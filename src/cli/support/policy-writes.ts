@@ -1,3 +1,4 @@
+import { LoginRefused } from '../../api/errors.js';
 import type { PolicyDefinition } from '../../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../../api/refusals.js';
 import type { NodeVersion } from '../../cluster/cluster.js';
@@ -8,6 +9,7 @@ import { visible } from '../../format/visible.js';
 import { withQuorumQueueHint } from '../../queues/mirroring.js';
 import { lines } from '../../text/advice.js';
 import { nearestPolicyKey, policyKeys } from '../../versions/refusals/accepted-keys.js';
+import { invokedTool } from '../program.js';
 
 /** Throws the server's refusal of a policy with the message and the exit code of rabbitmqctl. */
 export const explainRefusedPolicy = (vhost: string, version: () => Promise<NodeVersion>) => (error: unknown) =>
@@ -35,42 +37,78 @@ interface WriteContext extends Pick<PolicyContext, 'cluster' | 'note'> {
   confirm(question: string): Promise<boolean>;
 }
 
-/** Warns of the messages that the writes would cost, and asks on a terminal. Throws UsageError unless confirmed. */
+/** Warns of the messages that the writes would cost, or that this is unknown, and asks on a terminal. Throws UsageError unless confirmed. */
 export async function confirmPolicyWrites(
-  { cluster, flags, interactive, note, confirm }: WriteContext,
+  context: WriteContext,
   writes: readonly PolicyWrite[],
   question: string,
   counts: (loss: Loss) => boolean = () => true,
 ): Promise<void> {
   if (writes.length === 0) return;
+  const { cluster, flags, note } = context;
   const { describeLosses, judgePolicyWrites } = await import('../../definitions/policy-losses.js');
-  const judge = async () => judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq);
-  const judged = await judge().catch((error: unknown) => {
+  const doubts = new Set<string>();
+  const doubt = (error: unknown) => {
+    // The write would fail in the same way, and each failed login can count towards a lockout.
+    if (error instanceof LoginRefused && error.credentialsGiven) throw error;
     asUnknown(error);
-    note(visible(`Warning: the effect of the policies on existing queues is unknown: ${(error as Error).message}`));
-  });
-  const losses = judged?.losses.filter(counts) ?? [];
-  if (losses.length === 0) return;
-  for (const line of describeLosses(losses, flags['dry-run'] ? losses.length : 20)) note(visible(line));
+    doubts.add((error as Error).message);
+  };
+  const judge = async () =>
+    judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq, undefined, doubt);
+  const losses = (await judge().catch(doubt))?.losses.filter(counts) ?? [];
+  for (const reason of doubts)
+    note(visible(`Warning: the effect of the policies on existing queues is unknown: ${reason}`));
+  if (losses.length > 0)
+    for (const line of describeLosses(losses, flags['dry-run'] ? losses.length : 20)) note(visible(line));
+  if (losses.length + doubts.size > 0) await ask(context, question);
+}
+
+/** For a file that rabbitctl cannot read, but an old broker may. Throws UsageError unless confirmed. */
+export async function confirmUnreadPolicies(context: WriteContext, question: string): Promise<void> {
+  context.note('Warning: the file is not valid JSON, so its policies were not checked against existing queues.');
+  await ask(context, question);
+}
+
+async function ask({ interactive, flags, confirm }: WriteContext, question: string): Promise<void> {
   if (interactive && !flags['dry-run'] && !(await confirm(question)))
     throw new UsageError('not confirmed, so nothing was changed');
 }
 
-/** For a command of the node tool, which only writes in a script. `policyWarnings` tells of dead letter exchanges. */
-export async function confirmPolicyWrite(context: WriteContext & { onTerminal: boolean }, write: PolicyWrite) {
+type ToolContext = WriteContext & { readonly onTerminal: boolean; readonly hidesNotes: boolean };
+
+/** The keys that can cost messages. A script that sets none of them sends only its write. */
+const costlyKey = /^(max-length|max-length-bytes|max-age|message-ttl|expires|overflow)$/;
+
+/** A command of the node tool asks only if stdout is a terminal too, and only writes under the node tool's name. */
+async function confirmToolWrite(
+  context: ToolContext,
+  write: PolicyWrite,
+  question: string,
+  counts?: (loss: Loss) => boolean,
+): Promise<void> {
+  const { cluster, flags, note, confirm, onTerminal } = context;
+  if (context.hidesNotes || invokedTool() !== undefined) return;
+  const mayCost = !write.policy || Object.keys(write.policy.definition ?? {}).some((key) => costlyKey.test(key));
+  if (onTerminal || mayCost)
+    await confirmPolicyWrites({ cluster, flags, note, confirm, interactive: onTerminal }, [write], question, counts);
+}
+
+/** Counts only tighter limits: `policyWarnings` tells of dead letter exchanges. */
+export async function confirmPolicyWrite(context: ToolContext, write: PolicyWrite): Promise<void> {
   const question = `${write.policy === undefined ? 'Clear' : 'Set'} the policy anyway?`;
-  if (context.onTerminal) await confirmPolicyWrites(context, [write], question, ({ isByLimit }) => isByLimit);
+  await confirmToolWrite(context, write, question, ({ isByLimit }) => isByLimit);
 }
 
 /** The broker stores policies as parameters, so the commands for parameters can write them too. No value clears one. */
 export async function confirmParameterWrite(
-  context: WriteContext & { onTerminal: boolean },
+  context: ToolContext,
   { component, vhost, name, value }: { component: string; vhost: string; name: string; value?: unknown },
 ): Promise<void> {
-  if (!context.onTerminal || (component !== 'policy' && component !== 'operator_policy')) return;
+  if (component !== 'policy' && component !== 'operator_policy') return;
   const { operatorPolicyOf } = await import('../../definitions/document.js');
   const policy = value === undefined ? undefined : operatorPolicyOf({ vhost, name, value });
   if (policy !== undefined && typeof policy.pattern !== 'string') return;
   const kind = component === 'policy' ? 'policies' : 'operator-policies';
-  await confirmPolicyWrites(context, [{ kind, vhost, name, policy }], 'Change the policy anyway?');
+  await confirmToolWrite(context, { kind, vhost, name, policy }, 'Change the policy anyway?');
 }
