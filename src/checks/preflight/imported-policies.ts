@@ -36,8 +36,13 @@ function adviceFor(losses: readonly Loss[]): string {
   const steps = lasting.slice(0, 20).map(({ vhost, queue, keys, shield }) => {
     const aim = visible(`To keep ${keys.join(' and ')} of queue ${JSON.stringify(queue)} in ${vhost} unchanged`);
     if (shield === undefined) return `${aim}, change the imported policy or operator policy that matches it.`;
-    const words = [`${queue}-kept`, exactPatterns([queue])[0]?.pattern ?? '', printJson(shield.definition)];
-    return `${aim}: ${commandToType('set_policy', words, { vhost, priority: String(shield.priority), 'apply-to': 'queues' })}`;
+    const [pattern, definition] = [exactPatterns([queue])[0]?.pattern ?? '', printJson(shield.definition)];
+    const command = commandToType('set_policy', [`${queue}-kept`, pattern, definition], {
+      vhost,
+      priority: String(shield.priority),
+      'apply-to': 'queues',
+    });
+    return `${aim}: ${command}`;
   });
   const drain = `Let consumers empty ${lasting.length > 0 ? 'the other' : 'these'} queues first, or give them a policy with a higher priority.`;
   return [...steps, ...andMore(lasting.length - 20, ''), ...(lasting.length < losses.length ? [drain] : [])].join('\n');
