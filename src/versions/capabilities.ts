@@ -191,6 +191,8 @@ export const features = {
   amqp10_transient_by_default: { since: '4.2.0' },
   minimum_frame_of_8192: { since: '4.1.0' },
   message_limit_of_16_mib: { since: '4.0.0' },
+  // rabbit_mqtt_processor: the options of a subscription are a table in its binding, which HTTP shows.
+  mqtt_options_in_bindings: { since: '4.1.0' },
   // rabbit_stream_reader: the limit max-connections of a virtual host counts for the stream protocol too.
   connection_limit_of_streams: { since: ['4.2.7', '4.3.1'] },
   // rabbit_stomp_processor: later it publishes without a channel, so no user's messages show in the statistics.

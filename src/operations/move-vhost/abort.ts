@@ -191,7 +191,10 @@ async function returnMessages(source: Side, target: Side, isRepeated: boolean): 
       await copyQueues(source, missing, names);
     },
   });
-  const stopRenewing = keepLeases([source, target], queues);
+  // The clients of the source must not wait for this. The transfer reports a target that fails.
+  const there = await withTimeLimit(source.engine.clock, 3, read(target)).catch(asUnknown);
+  const theirs = there?.queues.filter(({ name }) => !own.has(name)) ?? [];
+  const stopRenewing = keepLeases([source, target], [...queues, ...theirs]);
   let balance: string | undefined;
   try {
     await source.always('move-back', async () => {

@@ -14,10 +14,10 @@ import {
 } from '../../checks/upgrade/clients.js';
 import { becomesDenied } from '../../checks/upgrade/deprecations.js';
 import { connectionText } from '../../runs/vhosts/connections.js';
-import { about } from '../../runs/vhosts/findings.js';
+import { about, finding } from '../../runs/vhosts/findings.js';
 import { commandInCluster } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { levelOfMove, liftedBy } from './definition-checks.js';
+import { type Judged, levelOfMove, liftedBy } from './definition-checks.js';
 import type { MoveSurvey } from './move-checks.js';
 import { isSessionQueue } from './mqtt-sessions.js';
 
@@ -47,13 +47,29 @@ export async function clientVerdicts(survey: MoveSurvey): Promise<readonly Verdi
     levelOfMove(options),
     connections.filter((one) => one.vhost === vhost).map((one) => ({ name: connectionText(one) })),
     `the move disconnects these clients of ${to}, and keeps them out of ${vhost} until it ends`,
-    `If they belong to a rehearsal, stop them, or they get the real messages of ${from}. If they belong to another application, it has the same downtime as the one that moves.`,
+    `If they belong to a rehearsal, stop them, or they get the real messages of ${from}. If they belong to another application, it has the same downtime as the one that moves, and loses its exclusive and auto-delete queues.`,
   );
   return [
     ...toVerdicts('clients', found, 'the target accepts the connected clients'),
-    ...toVerdicts('target-clients', liftedBy('target-clients', present), 'the target has no clients yet'),
+    ...toVerdicts(
+      'target-clients',
+      [...liftedBy('target-clients', present), ...lockedOutForGood(survey)],
+      'the target has no clients yet',
+    ),
   ];
 }
+
+/** The way back takes the whole virtual host, also what the first move had not brought. */
+export const lockedOutForGood = ({ options, target }: Judged): readonly RunFinding[] =>
+  liftedBy(
+    'target-clients',
+    finding(
+      target.peerServed === true,
+      levelOfMove(options),
+      `${options.from} had clients, queues or users of its own in ${options.vhost} before it got those of ${options.to}. Going back takes their messages to ${options.to} too, disconnects their applications, and leaves ${options.from} closed for them`,
+      `Switch these applications to ${options.to} too, or give them another virtual host first. To see who is connected: ${commandInCluster(options.from, 'list_connections', ['user', 'vhost', 'peer_host'])}`,
+    ),
+  );
 
 async function refusedClients({ options, ours, theirs, source, target }: MoveSurvey): Promise<readonly RunFinding[]> {
   const { vhost, from, to } = options;

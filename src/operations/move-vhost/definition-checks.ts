@@ -20,6 +20,7 @@ import { commandInCluster, commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { type Comparison, isCopied } from './compare.js';
 import type { Definitions } from './definitions.js';
+import { lacksOptions } from './mqtt-sessions.js';
 import type { MoveOptions } from './options.js';
 import { isPolicy, settingText } from './settings.js';
 
@@ -39,7 +40,7 @@ export const definitionVerdicts = (judged: Judged): readonly Verdict[] => [
   ...toVerdicts('users', users(judged), 'the users keep their passwords and permissions'),
   ...toVerdicts('routing', routing(judged), 'the routing stays the same'),
   ...toVerdicts('not-copied', notCopied(judged), ''),
-  ...toVerdicts('mqtt', lostOptions(judged), ''),
+  ...toVerdicts('mqtt', [...brokenSessions(judged), ...lostOptions(judged)], ''),
   ...toVerdicts('full-queues', fullQueues(judged), ''),
 ];
 
@@ -223,6 +224,27 @@ function notCopied({ options: { vhost, from, to }, source, target, comparison }:
     ...named(retagged.map(({ name }) => `tags of user ${name}`)),
     ...named(isBack ? onlyBack : []),
   ];
+}
+
+function brokenSessions(judged: Judged): readonly RunFinding[] {
+  const { options, target, comparison } = judged;
+  if (!hasFeature(target.version, 'mqtt_options_in_bindings')) return [];
+  const { vhost, to } = options;
+  const broken = new Set(target.bindings.filter(lacksOptions).map(({ destination }) => destination));
+  const queues = comparison.queues.filter(({ name }) => broken.has(name));
+  const remove = commandInCluster(to, 'delete_queue', [queues[0]?.name ?? ''], { vhost });
+  return about(
+    'blocker',
+    queues,
+    `${to} has copies of these MQTT 5 sessions whose bindings lack the subscription options, so their clients could not connect`,
+    lines(
+      'If a move is paused, abort it first, which returns their messages.',
+      withPermission(
+        judged,
+        `Once they hold no message that you need, delete each, and the move declares it again: ${remove}`,
+      ),
+    ),
+  );
 }
 
 /** A rehearsal blocks too: it copies the bindings, and the move would then find nothing to lose. */

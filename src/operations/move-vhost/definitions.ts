@@ -43,6 +43,8 @@ export interface Definitions extends VhostPolicies {
   readonly isClosed?: boolean;
   /** Only on the way back: the fingerprints of the settings that this side had handed over. */
   readonly handedOver?: ReadonlySet<string> | undefined;
+  /** Only on the way back: the other side had applications of its own when it got the virtual host from this one. */
+  readonly peerServed?: boolean | undefined;
 }
 
 /** Adds what the record of a side says. `peers` are the members of the other cluster. */
@@ -53,7 +55,8 @@ export function withRecord(read: Definitions, record: MoveRecord | undefined, pe
   const limits = maxConnections === undefined ? others : { ...others, 'max-connections': maxConnections };
   const left = record.earlier ?? record;
   const isBack = left.role === 'source' && left.opened && left.peers.some((one) => peers.includes(one));
-  return { ...read, limits, isClosed: true, handedOver: isBack ? new Set(left.handedOver) : undefined };
+  const back = isBack && { handedOver: new Set(left.handedOver), peerServed: left.targetServed };
+  return { ...read, limits, isClosed: true, ...back };
 }
 
 /** Throws API errors. */

@@ -21,6 +21,7 @@ import { isCopied } from './compare.js';
 import { type Judged, levelOfMove, liftedBy, withPermission } from './definition-checks.js';
 import type { MoveOptions } from './options.js';
 import type { MoveRecord } from './record.js';
+import { ownQueues } from './target-checks.js';
 
 export interface SideSurvey {
   readonly cluster: Cluster;
@@ -95,7 +96,7 @@ export async function clusterVerdicts(
   ];
 }
 
-/** `earlier` is the record of a move that has closed the target. Only the plan has `judged`. */
+/** `earlier` is the record of a move that has closed the target. Only the plan has `judged`; a run passes only queues that the source has. */
 export function leftoverVerdicts(
   options: MoveOptions,
   filled: readonly QueueFacts[],
@@ -151,8 +152,72 @@ export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {
   const isContinued = ours.record?.counted !== undefined;
   return [
     ...(isContinued ? [] : leftoverVerdicts(options, filled, theirs.record, survey)),
-    ...toVerdicts('messages', risks(survey), 'the outage costs no message'),
+    ...toVerdicts(
+      'messages',
+      [...risks(survey), ...targetRisks(survey, survey.seconds)],
+      'the outage costs no message',
+    ),
     ...toVerdicts('left-behind', [...leftBehind(survey), ...outsideLinks(survey)], 'nothing stays behind'),
+  ];
+}
+
+const isFilled = ({ counts }: QueueFacts) => counts?.messages !== 0;
+const hasDeadLetters = ({ deadLetters }: QueueFacts) => deadLetters.exchange !== undefined;
+const isTemporary = ({ definition }: QueueFacts) => Boolean(definition.exclusive || definition.auto_delete);
+const outlivesMessages = (queue: QueueFacts) => queue.type === 'classic' && queue.messageTtl < queue.expires;
+const overflows = (queue: QueueFacts) =>
+  !queue.refuses && ((queue.counts?.messages ?? 0) > queue.maxLength || (queue.sample?.bytes ?? 0) > queue.maxBytes);
+const hasFewDeliveries = ({ deliveryLimit = Number.POSITIVE_INFINITY }: QueueFacts) => deliveryLimit < 3;
+/** The milliseconds that an outage with this estimate may well take. */
+const likelyOutage = (seconds: number) => (60 + 3 * seconds) * 1000;
+
+/** The move closes the target too, which does to its own queues what the lock-out does to those of the source. */
+export function targetRisks(judged: Judged, seconds: number): readonly RunFinding[] {
+  const { options, target } = judged;
+  if (target.isClosed) return [];
+  const { to } = options;
+  const level = levelOfMove(options);
+  const { own } = ownQueues(judged);
+  const queues = target.queues.filter(({ name, type }) => own.has(name) && type !== 'stream');
+  const lasting = queues.filter((queue) => !isTemporary(queue));
+  const leased = lasting.filter((queue) => Number.isFinite(queue.expires) && !outlivesMessages(queue));
+  const isEnding = (queue: QueueFacts) => queue.expires < likelyOutage(seconds) && isFilled(queue);
+  return [
+    ...liftedBy('message-loss', [
+      ...about(
+        level,
+        lasting.filter(overflows),
+        `closing ${to} returns unacknowledged messages, which takes these queues of its own past their length limit`,
+        'Let their consumers shorten them, or raise the limit.',
+      ),
+      ...about(
+        level,
+        lasting.filter(hasFewDeliveries),
+        `closing ${to} returns unacknowledged messages, which these queues of its own drop or dead-letter at their delivery limit`,
+        'Raise the limit to 3 or more.',
+      ),
+      ...about(
+        level,
+        leased.filter(isEnding),
+        `while ${to} is closed, a short pause of the run is enough for these queues of its own to expire with their messages`,
+        'Let their consumers empty them.',
+      ),
+    ]),
+    ...about(
+      'warning',
+      leased.filter((queue) => !isEnding(queue)),
+      `these queues of ${to} expire with their messages if the run pauses, or their clients stay away, for longer than their lease`,
+    ),
+    ...about(
+      'warning',
+      lasting.filter((queue) => queue.messageTtl < likelyOutage(seconds) && !hasDeadLetters(queue)),
+      `while ${to} is closed, messages can expire in these queues of its own`,
+    ),
+    ...about(
+      'warning',
+      queues.filter(isTemporary),
+      `closing ${to} deletes these exclusive and auto-delete queues of its own with their messages, and their clients must declare them again`,
+    ),
   ];
 }
 
@@ -161,11 +226,8 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
   const level = levelOfMove(options);
   const lasting = moving.filter(({ definition }) => !definition.auto_delete);
   const where = (test: (queue: QueueFacts) => boolean) => lasting.filter(test);
-  const isFilled = ({ counts }: QueueFacts) => counts?.messages !== 0;
-  const hasDeadLetters = ({ deadLetters }: QueueFacts) => deadLetters.exchange !== undefined;
-  const soonMs = (60 + 3 * seconds) * 1000;
+  const soonMs = likelyOutage(seconds);
   const isEnding = (queue: QueueFacts) => queue.type === 'quorum' && queue.expires < soonMs && isFilled(queue);
-  const outlivesMessages = (queue: QueueFacts) => queue.type === 'classic' && queue.messageTtl < queue.expires;
   const gains = (feature: Parameters<typeof gainsFeature>[2]) => gainsFeature(source.version, target.version, feature);
   return [
     ...about(
@@ -177,17 +239,13 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
     ...liftedBy('message-loss', [
       ...about(
         level,
-        where(
-          (queue) =>
-            !queue.refuses &&
-            ((queue.counts?.messages ?? 0) > queue.maxLength || (queue.sample?.bytes ?? 0) > queue.maxBytes),
-        ),
+        where(overflows),
         'the lock-out returns unacknowledged messages, which takes these queues past their length limit',
         'Let their consumers shorten them, or raise the limit.',
       ),
       ...about(
         level,
-        where(({ deliveryLimit = Number.POSITIVE_INFINITY }) => deliveryLimit < 3),
+        where(hasFewDeliveries),
         'the lock-out and each failed attempt return messages, which these queues drop or dead-letter at their delivery limit',
         'Raise the limit to 3 or more.',
       ),
@@ -224,7 +282,7 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
     ...about(
       'warning',
       gains('message_limit_of_16_mib') ? where((queue) => (bytesIn(queue) ?? 0) > 2 ** 24) : [],
-      `by default ${to} refuses messages above 16 MiB, and ${from} only above 128 MiB. Such a message pauses the move, and could be in`,
+      `by default ${to} refuses messages above 16 MiB, and ${from} only above 128 MiB. These queues hold more than 16 MiB, so one message could exceed that limit and pause the move`,
       `If your messages can be that large, raise max_message_size on ${to} before the move.`,
     ),
     ...federatedEntrances(
@@ -237,7 +295,6 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
 function leftBehind({ options, source, parameters }: MoveSurvey): readonly RunFinding[] {
   const { vhost, to } = options;
   const isDownstreams = ({ definition }: QueueFacts) => belongsToLink('queues', definition);
-  const isTemporary = ({ definition }: QueueFacts) => Boolean(definition.exclusive || definition.auto_delete);
   return [
     ...about(
       'warning',

@@ -38,6 +38,8 @@ export class Move {
   #broker: Broker;
   #hasOrderedRings = false;
   #handedOver: readonly string[] = [];
+  /** Ends the renewal of the leases of the queues that only the target has. */
+  #stopRenewingOwn: (() => Promise<void>) | undefined;
 
   constructor(
     readonly source: Side,
@@ -72,7 +74,7 @@ export class Move {
       );
       return this.#closingWords();
     }
-    if (!source.record.opened) await this.#switchOver(outage);
+    if (!source.record.opened) await this.#switchOver(outage).finally(() => this.#stopRenewingOwn?.());
     await source.always('let-in', async () => {
       const since = target.record.closed && source.record.closed?.since;
       if (since && !(await isStillClosed(source.api, source.record))) await source.close();
@@ -104,7 +106,12 @@ export class Move {
       await this.#prepareTarget();
       await target.connect();
       await target.close();
-      if (!this.#isResumed) await this.#refuseLeftovers();
+      const [ours, theirs] = await this.#read();
+      const known = new Set(ours.queues.map(({ name }) => name));
+      const own = theirs.queues.filter(({ name }) => !known.has(name));
+      await this.#stopRenewingOwn?.();
+      this.#stopRenewingOwn = keepLeases([target], own);
+      if (!this.#isResumed) await this.#refuseLeftovers(known);
       await source.connect();
       await this.#copy();
       if (hookSwitch && !source.record.closed) await this.#noteFlows();
@@ -136,7 +143,7 @@ export class Move {
     source.engine.signal.throwIfAborted();
     outage.end();
     noteStop(source.engine);
-    await source.save({ opened: true, handedOver: this.#handedOver });
+    await source.save({ opened: true, handedOver: this.#handedOver, targetServed: target.record.served });
   }
 
   async #prepareTarget(): Promise<void> {
@@ -177,13 +184,13 @@ export class Move {
     await copyQueues(this.target, missing, names);
   }
 
-  /** The clients of a rehearsal are out by now, so the counts are final. Records them. */
-  async #refuseLeftovers(): Promise<void> {
+  /** The clients of a rehearsal are out by now, so the counts are final. Records them. Only the `known` queues get messages. */
+  async #refuseLeftovers(known: ReadonlySet<string>): Promise<void> {
     const { source, target } = this;
     let counts: readonly Count[] = [];
     await target.wait(async () => {
       counts = await countQueues(target, (queue) => isMoved(queue, this.#broker));
-      const filled = counts.filter(({ ready }) => ready).map(({ queue }) => queue);
+      const filled = counts.filter(({ queue, ready }) => ready && known.has(queue.name)).map(({ queue }) => queue);
       refuseBlockers(source, leftoverVerdicts(this.#options, filled, target.record.earlier));
       return silenceOf(target, counts) ?? true;
     });

@@ -7,6 +7,12 @@ import type { Binding } from '../../api/topology.js';
 
 export const isSessionQueue = (name: unknown): boolean => String(name).startsWith('mqtt-subscription-');
 
+/** On a broker that shows the options, true for a copy that HTTP has made without them. */
+export const lacksOptions = ({ destination, arguments: args }: Binding): boolean =>
+  isSessionQueue(destination) &&
+  args?.['x-binding-key'] !== undefined &&
+  args['x-mqtt-subscription-opts'] === undefined;
+
 /** Returns a binding in a form that works on any broker. `losesOptions` marks one whose options may not be the default. */
 export function portableBinding(binding: Binding): Binding {
   if (!isSessionQueue(binding.destination) || binding.arguments?.['x-binding-key'] === undefined) return binding;

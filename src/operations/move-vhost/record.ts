@@ -14,6 +14,8 @@ export interface MoveRecord extends VhostMove, AccessRecord {
   readonly counted?: readonly ExpectedCount[] | undefined;
   /** In the source, once the target may serve: the fingerprints of the settings that the target has got. */
   readonly handedOver?: readonly string[] | undefined;
+  /** In the source, with `handedOver`: the target had applications of its own, which the way back locks out. */
+  readonly targetServed?: boolean | undefined;
   /** In the source: what the queues of the target got, and how many of these are more than `counted`. */
   readonly arrived?: { readonly messages: number; readonly surplus: number } | undefined;
   /** In the target: it served applications of its own before the run, so an abort opens it again. */

@@ -52,7 +52,9 @@ export class Side extends StateWork implements VhostRun {
     const { access, borrowed = [] } = found ?? {};
     const earlier = closing?.ended ? closing : closing?.earlier;
     const same = closing?.role === identity.role ? closing : undefined;
-    const progress = same?.opened ? { opened: true as const, handedOver: same.handedOver } : { counted: same?.counted };
+    const progress = same?.opened
+      ? { opened: true as const, handedOver: same.handedOver, targetServed: same.targetServed }
+      : { counted: same?.counted };
     const before = same && !same.ended && { served: same.served, newcomers: same.newcomers, kept: same.kept };
     const record = { ...identity, ...progress, ...before, access, borrowed, closed: closing?.closed, earlier };
     return new Side(engine, position, record, false, rabbitmq, user);

@@ -59,7 +59,8 @@ export async function targetVerdicts(api: ManagementApi, judged: Judged, withAcc
       about(
         'blocker',
         lost.toSorted((one, other) => (other.messages ?? 1) - (one.messages ?? 1)).map(({ text }) => ({ name: text })),
-        `the policies of ${from} would cost messages on ${to}`,
+        `the policies of ${from} would delete messages on ${to}`,
+        narrow,
       ),
     ),
     ...(withAccess ? changedSettings(judged, isShared) : []),
@@ -71,7 +72,7 @@ export async function targetVerdicts(api: ManagementApi, judged: Judged, withAcc
  * An idle queue with the name of one of the source's is taken for the copy of a rehearsal. On the way back, the target
  * has been closed, so only the messages that it has kept can come to harm.
  */
-function ownQueues({ source, target }: Judged) {
+export function ownQueues({ source, target }: Judged) {
   const isBack = target.handedOver !== undefined;
   const known = new Set(source.queues.map(({ name }) => name));
   const own = target.queues.filter(({ name, type, counts, sample }) => {

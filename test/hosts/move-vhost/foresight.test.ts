@@ -1,3 +1,5 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { LabHost } from '../../lab/lab-host.js';
 import { until } from '../../lab/until.js';
@@ -41,7 +43,9 @@ withLab('3.13', 'the plan of move-vhost from', (older) =>
         await blue.fill('clicks', 1);
         const policy = { pattern: '.*', 'apply-to': 'queues', definition: { 'max-length': 100 } };
         await blue.ask('PUT', `${kind}/V/limits`, policy);
-        expect(await type(rehearse, 69)).toMatch(/would change max-length .*: invoices.*delete 400 of 500/s);
+        expect(await type(rehearse, 69)).toMatch(
+          /would change max-length .*: invoices.*would delete messages on green: .*delete 400 of 500.*Narrow the patterns/s,
+        );
         await type(`${rehearse} --allow-target-changes`, 69);
         await type(`${rehearse} --allow-message-loss`, 69);
         // The wide policy has the first name, and must not be in force for a moment.
@@ -122,6 +126,26 @@ withLab('3.13', 'the plan of move-vhost from', (older) =>
       await type(there);
       expect(await green.numbers('orders')).toEqual(range(2));
       expect(await names(green, 'queues/V')).toEqual(['events', 'orders']);
+    });
+
+    test("green's own queues keep late messages and their leases, and the way back asks for their clients", async () => {
+      const scene = await open();
+      const { blue, green, type, killAtWrite } = scene;
+      await settleOnGreen(scene);
+      await blue.fill('orders', 2);
+      await green.fill('invoices', 0);
+      const hook = join(scene.operator.home, 'slow-hook');
+      writeFileSync(hook, '#!/bin/sh\ntouch $0.ran; sleep 12\n', { mode: 0o755 });
+      await killAtWrite(`${there} --hook-switch ${hook}`, 6);
+      await green.ask('DELETE', 'vhost-limits/V/max-connections');
+      await green.fill('invoices', 3);
+      await green.fill('leased', 3, { 'x-expires': 8000 });
+      const resuming = killAtWrite('-C blue move-vhost resume --yes', 0);
+      await until('the hook to begin', async () => existsSync(`${hook}.ran`), { seconds: 60 });
+      await until('green to open', () => green.serves(), { seconds: 60 });
+      expect([await green.numbers('leased'), await green.numbers('invoices')]).toEqual([range(3), range(3)]);
+      expect(await resuming).toMatchObject({ code: 0 });
+      expect(await type(back, 69)).toMatch(/leaves green closed for them.*--allow-target-clients/s);
     });
 
     test('a topic permission blocks until its exchange exists', async () => {

@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ManagementApi } from '../../../src/api/management-api.js';
+import { lockedOutForGood } from '../../../src/operations/move-vhost/client-checks.js';
 import { compareDefinitions } from '../../../src/operations/move-vhost/compare.js';
 import { definitionVerdicts } from '../../../src/operations/move-vhost/definition-checks.js';
 import { type Definitions, withRecord } from '../../../src/operations/move-vhost/definitions.js';
+import { targetRisks } from '../../../src/operations/move-vhost/move-checks.js';
 import { portableBinding } from '../../../src/operations/move-vhost/mqtt-sessions.js';
 import type { MoveRecord } from '../../../src/operations/move-vhost/record.js';
 import { targetVerdicts } from '../../../src/operations/move-vhost/target-checks.js';
@@ -112,6 +114,53 @@ test.each([
   const plain = bound('mqtt-subscription-aqos1', 'a');
   const args = { 'x-binding-key': 'a', 'x-mqtt-subscription-opts': options };
   expect(portableBinding({ ...plain, arguments: args })).toEqual({ ...plain, losesOptions });
+});
+
+test.each([
+  ['4.3.6', { 'x-binding-key': 'a' }, true],
+  ['4.3.6', { 'x-binding-key': 'a', 'x-mqtt-subscription-opts': { qos: 1 } }, false],
+  ['4.3.6', {}, false],
+  ['4.0.9', { 'x-binding-key': 'a' }, false],
+])('on a target of %s, the binding of a session with %j blocks: %s', (version, args, blocks) => {
+  const name = 'mqtt-subscription-aqos1';
+  const having = (more: object) => ({
+    ...{ version, exchanges: [{ name: 'events', vhost: 'shop', type: 'topic', durable: true }], queues: [queue(name)] },
+    bindings: [{ ...bound(name, 'a'), arguments: more }],
+  });
+  const found = definitionVerdicts(judged(side(having({})), side(having(args)))).filter(
+    ({ level }) => level === 'blocker',
+  );
+  expect(found).toMatchObject(blocks ? [{ check: 'mqtt', advice: expect.stringMatching(/delete_queue.*aqos1/) }] : []);
+});
+
+test.each([
+  [{}, []],
+  [{ maxLength: 4 }, ['blocker']],
+  [{ maxLength: 4, refuses: true }, []],
+  [{ deliveryLimit: 1 }, ['blocker']],
+  [{ expires: 60_000 }, ['blocker']],
+  [{ expires: 60_000, counts: { messages: 0 } }, ['warning']],
+  [{ expires: 3_600_000 }, ['warning']],
+  [{ messageTtl: 1000 }, ['warning']],
+  [{ definition: { auto_delete: true } }, ['warning']],
+  [{ definition: { exclusive: true } }, ['warning']],
+])('closing the target is judged for a queue of its own with %j', (facts, levels) => {
+  const unlimited = { maxLength: Infinity, maxBytes: Infinity, expires: Infinity, messageTtl: Infinity };
+  const queues = [{ ...queue('invoices', 5), ...unlimited, deadLetters: {}, ...facts }];
+  const levelsOf = (more: object) =>
+    targetRisks(judged(side({}), side({ queues, ...more })), 2).map(({ level }) => level);
+  expect(levelsOf({})).toEqual(levels);
+  expect(levelsOf({ isClosed: true })).toEqual([]);
+});
+
+test('the way back blocks if it locks out applications that the first move did not bring', () => {
+  const found = (more: object) => {
+    const record = { role: 'source', opened: true, closed: { since: 0 }, peers: ['rabbit@green'], ...more };
+    return lockedOutForGood(judged(side({}), withRecord(side({}), record as unknown as MoveRecord, ['rabbit@green'])));
+  };
+  expect(found({ targetServed: true })).toMatchObject([{ level: 'blocker', override: 'target-clients' }]);
+  expect(found({})).toEqual([]);
+  expect(found({ targetServed: true, peers: ['rabbit@third'] })).toEqual([]);
 });
 
 test('finds the host of each URI that names the virtual host', () => {
