@@ -1,4 +1,4 @@
-import { mapNotFound } from '../api/refusals.js';
+import { mapNotFound, withPermissionHint } from '../api/refusals.js';
 import { getStreamTracking } from '../api/streams.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
@@ -34,7 +34,9 @@ export default class ListStreamTracking extends ListCommand<typeof ListStreamTra
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const { offsets, writers } = await mapNotFound(
-      getStreamTracking(cluster.api, flags.vhost, args.stream),
+      withPermissionHint(getStreamTracking(cluster.api, flags.vhost, args.stream), flags.vhost, [
+        { right: 'read', kind: 'queue', name: args.stream },
+      ]),
       (cause) => new NotOverHttp('HTTP cannot find the stream', { cause }),
     );
     const rows = [
