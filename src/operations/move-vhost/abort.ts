@@ -1,7 +1,9 @@
 // Returns the messages that have moved, and opens the source.
 
 import { listVhostLimits } from '../../api/limits.js';
+import { listVhostPermissions } from '../../api/permissions.js';
 import { joinNames } from '../../checks/finding.js';
+import { openingCommand } from '../../cluster/runs/vhost-moves.js';
 import { fetchBroker } from '../../definitions/import-preview.js';
 import { asUnknown, CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -16,7 +18,7 @@ import { compareDefinitions, isCopied, isMoved } from './compare.js';
 import { copyQueues } from './copy.js';
 import { readDefinitions } from './definitions.js';
 import type { OpenCluster, VhostMovePlan } from './options.js';
-import { isStillClosed, keptIn } from './record.js';
+import { isStillClosed, keptIn, type MoveRecord } from './record.js';
 import { moveCommand, type Side } from './side.js';
 import { askTarget, hasFinished, mayBeOutdated, noteServed, openAsBefore, servesUnrecorded } from './standing.js';
 import { keepLeases, Transfer } from './transfer.js';
@@ -122,10 +124,33 @@ export async function abortMove(source: Side, openCluster: OpenCluster, isCurren
         back,
         left !== '' && !opened && restText(to),
         `If ${to} has the lock of this run when it returns: ${unlock}`,
-        `If other applications need ${vhost} on ${to}, also set its limit max-connections, which may still be 0.`,
+        !opened && reopeningText(source.record),
       ),
     };
   }
+}
+
+export const reopeningText = ({ vhost, from, to }: Pick<MoveRecord, 'vhost' | 'from' | 'to'>): string =>
+  lines(
+    `${to} may still be closed. If other applications need ${vhost} there, first keep out each user of the applications that ${from} serves: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
+    `Then look up its limits: ${commandInCluster(to, 'list_vhost_limits', [], { vhost })}`,
+    `Add the others to this command, which replaces them all and opens it: ${openingCommand(to, vhost, {})}`,
+  );
+
+/** Names the users who can reach both sides once the target is open again. */
+async function sharedUsersText(source: Side, target: Side): Promise<string | false> {
+  const { vhost, name: to } = target;
+  const [ours = [], theirs = []] = await Promise.all(
+    [source, target].map(async ({ api }) => (await listVhostPermissions(api, vhost)).map(({ user = '' }) => user)),
+  );
+  const shared = ours.filter((user) => theirs.includes(user) && user !== target.user);
+  return (
+    shared.length > 0 &&
+    lines(
+      `These users can connect to both clusters: ${joinNames(shared)}`,
+      `Revoke each that no application of ${to} needs: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
+    )
+  );
 }
 
 const uncompared =
@@ -152,10 +177,12 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
   // An attempt that was killed may have left the limit lifted.
   if (target.record.closed) await target.close().then(() => noteServed(source, target));
   const mustReturn = source.record.counted !== undefined && !source.record.ended;
-  const giveUp = (error: unknown): ClosingWords => {
+  const giveUp = async (error: unknown): Promise<ClosingWords> => {
     if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
-    if (allowsUnreachedNode(source.engine))
+    if (allowsUnreachedNode(source.engine)) {
+      await target.save({ hasRest: true });
       return { message: `${from} serves ${vhost}, but ${to} keeps some of its messages`, hint: restText(to) };
+    }
     const own = target.record.served && `${to} keeps its own clients out until the abort has ended.`;
     throw Object.assign(error, { hint: lines(error.hint, own) });
   };
@@ -169,7 +196,10 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
   const standing = target.record.closed
     ? `It stays closed on ${to}. To open it for a rehearsal: ${await target.openingCommand()}`
     : target.record.served &&
-      `${to} is open again for the users that it had before the run. It keeps the other copied definitions.`;
+      lines(
+        `${to} is open again for the users that it had before the run and its rehearsals. It keeps the other copied definitions.`,
+        await sharedUsersText(source, target),
+      );
   return { ...words, hint: lines(words.hint || undefined, standing) };
 }
 
@@ -202,7 +232,7 @@ async function returnMessages(source: Side, target: Side, isRepeated: boolean): 
       if (source.record.closed)
         balance = await transfer
           .untilEmpty({ timeout: patience })
-          .then(() => withTimeLimit(source.engine.clock, patience, describeReturn(source)))
+          .then(() => withTimeLimit(source.engine.clock, patience, describeReturn(source, target)))
           .catch(asUnknown);
       await source.open();
       source.engine.emit({ event: 'note', message: `${from} serves ${vhost} again` });

@@ -8,6 +8,7 @@ import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { isAccepted } from '../../runs/engine/consent.js';
 import { compareCounts, type Difference, type ExpectedCount } from '../../runs/vhosts/compare-counts.js';
 import { lines } from '../../text/advice.js';
+import { keptIn } from './record.js';
 import type { Side } from './side.js';
 import { duplicatesText } from './texts.js';
 import { type Count, countMoved, countQueues, silenceOf, type Transfer } from './transfer.js';
@@ -75,8 +76,9 @@ export async function checkArrival({ from, to, moved, expiring }: Transfer, isLa
 const textOf = (some: readonly Difference[]) => joinNames(some.map(({ text }) => text));
 const surplusOf = (all: readonly Difference[]) => all.reduce((sum, { missing }) => sum + Math.max(0, -missing), 0);
 
-/** Says what the closed source lacks after an abort, and what it has twice. Undefined if a queue gives no count. */
-export async function describeReturn(source: Side): Promise<string | undefined> {
+/** Says what the closed source lacks after an abort, and what it has twice. Undefined if a queue gives no count.
+ * Marks the record of the target if the missing messages may be among those that it keeps. */
+export async function describeReturn(source: Side, target: Side): Promise<string | undefined> {
   const { counted: expected = [], from } = source.record;
   const names = new Set(expected.map(({ name }) => name));
   const counts = await countQueues(source, ({ name }) => names.has(name));
@@ -87,9 +89,16 @@ export async function describeReturn(source: Side): Promise<string | undefined> 
   const held = new Map(counts.map(({ queue, ready }) => [queue.name, ready]));
   const differences = compareCounts(expected, (name) => held.get(name) ?? 0, source.engine.clock.now());
   const [short, surplus] = [differences.filter(({ missing }) => missing > 0), surplusOf(differences)];
+  const kept = keptIn(target.record);
+  const doubtful = short.flatMap(({ name, missing }) =>
+    kept.has(name) ? `${name} (up to ${Math.min(missing, kept.get(name) ?? 0)})` : [],
+  );
+  if (doubtful.length > 0) await target.save({ hasRest: true });
   return lines(
     short.length > 0 &&
       `These queues on ${from} lack messages, which have expired, or which a restart has dropped because they were not persistent: ${textOf(short)}`,
+    doubtful.length > 0 &&
+      `If ${target.name} has lost messages of its own, some of these may be there in their place. Do not purge these queues on ${target.name}: ${joinNames(doubtful)}`,
     surplus > 0 && duplicatesText(surplus),
   );
 }

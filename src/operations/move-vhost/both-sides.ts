@@ -69,7 +69,7 @@ export async function withTarget<T>(source: Side, openCluster: OpenCluster, work
     (record.counted && !record.ended && !target.record.closed && !target.isStored && !(await hasOpened()))
   )
     throw new CheckFailed(`the address of ${to} does not lead to the target of this move`, {
-      hint: 'Correct it in the config file.',
+      hint: `Correct it in the config file. If ${to} has lost its data, the move cannot go on, and only an abort ends it.`,
     });
   await lock.take(engine.plan).catch(asFailure);
   try {
@@ -126,6 +126,7 @@ async function cleanUp(source: Side, target: Side): Promise<void> {
   }
   if (!target.isStored) return;
   const { closed, earlier, access, borrowed, kept, newcomers, ...names } = target.record;
-  const stays = closed || (names.served && !source.record.opened);
-  await target.store(earlier ?? (stays ? { ...names, closed, ended: true } : undefined));
+  const stays = closed || ((names.served || names.rehearsed || names.hasRest) && !source.record.opened);
+  const own = stays ? ({ ...names, closed, ended: true } as const) : undefined;
+  await target.store(earlier ? { ...earlier, hasRest: names.hasRest } : own);
 }

@@ -30,6 +30,8 @@ export interface SideSurvey {
   readonly members: readonly string[];
   /** Present if a move has closed the virtual host. */
   readonly record: MoveRecord | undefined;
+  /** The record of an abort that has left messages, also if the virtual host is open. */
+  readonly withRest?: MoveRecord | undefined;
 }
 
 export interface MoveSurvey extends Judged {
@@ -96,7 +98,7 @@ export async function clusterVerdicts(
   ];
 }
 
-/** `earlier` is the record of a move that has closed the target. Only the plan has `judged`; a run passes only queues that the source has. */
+/** `earlier` is the record of a move that has closed the target, or left messages there. Only the plan has `judged`; a run passes only queues that the source has. */
 export function leftoverVerdicts(
   options: MoveOptions,
   filled: readonly QueueFacts[],
@@ -108,7 +110,7 @@ export function leftoverVerdicts(
   const isKnown = ({ name }: QueueFacts) => known?.has(name) ?? true;
   const queues = filled.filter((queue) => queue.type !== 'stream' && isKnown(queue));
   const streams = filled.filter((queue) => queue.type === 'stream' && isKnown(queue));
-  const areReal = earlier && (earlier.opened || !earlier.ended);
+  const areReal = earlier && (earlier.opened || earlier.hasRest || !earlier.ended);
   const advice = (action: string, command: string, [first]: readonly QueueFacts[]) => {
     if (areReal) return 'An earlier move has left them, so they are real. Keep them.';
     const words = `Only if a rehearsal has left them, ${action}: ${commandInCluster(to, command, [first?.name ?? ''], { vhost })}`;
@@ -151,7 +153,7 @@ export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {
   // A run that has lost its lock has left these.
   const isContinued = ours.record?.counted !== undefined;
   return [
-    ...(isContinued ? [] : leftoverVerdicts(options, filled, theirs.record, survey)),
+    ...(isContinued ? [] : leftoverVerdicts(options, filled, theirs.record ?? theirs.withRest, survey)),
     ...toVerdicts(
       'messages',
       [...risks(survey), ...targetRisks(survey, survey.seconds)],

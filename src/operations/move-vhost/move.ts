@@ -25,7 +25,7 @@ import { leftoverVerdicts } from './move-checks.js';
 import { type MoveOptions, moveOptionsOf } from './options.js';
 import { isStillClosed } from './record.js';
 import { moveCommand, type Side } from './side.js';
-import { noteServed } from './standing.js';
+import { noteRehearsal, noteServed } from './standing.js';
 import { targetVerdicts } from './target-checks.js';
 import { duplicatesText, nextSteps, stayingText } from './texts.js';
 import { type Count, countQueues, keepLeases, silenceOf, Transfer } from './transfer.js';
@@ -68,7 +68,8 @@ export class Move {
     this.#broker = await fetchBroker(target.api, target.version);
     if (definitionsOnly) {
       await source.always('copy-definitions', () =>
-        this.#prepareTarget()
+        noteRehearsal(source, target)
+          .then(() => this.#prepareTarget())
           .then(() => this.#copy())
           .then(() => {}),
       );
@@ -191,7 +192,10 @@ export class Move {
     await target.wait(async () => {
       counts = await countQueues(target, (queue) => isMoved(queue, this.#broker));
       const filled = counts.filter(({ queue, ready }) => ready && known.has(queue.name)).map(({ queue }) => queue);
-      refuseBlockers(source, leftoverVerdicts(this.#options, filled, target.record.earlier));
+      refuseBlockers(
+        source,
+        leftoverVerdicts(this.#options, filled, target.record.hasRest ? target.record : target.record.earlier),
+      );
       return silenceOf(target, counts) ?? true;
     });
     const kept = counts

@@ -116,7 +116,7 @@ async function surveySide(cluster: Cluster, name: string, vhost: string) {
   const record = found && (await isStillClosed(api, found)) ? found : undefined;
   // An import can copy the id. The run has a better proof, which needs a write.
   const fingerprint = JSON.stringify([id, members, nodes.map(({ os_pid }) => os_pid).toSorted()]);
-  const side: SideSurvey = { cluster, name, nodes, members, record };
+  const side: SideSurvey = { cluster, name, nodes, members, record, withRest: found?.hasRest && found };
   return { ...side, definitions, roundTrip, fingerprint };
 }
 

@@ -22,6 +22,10 @@ export interface MoveRecord extends VhostMove, AccessRecord {
   readonly served?: boolean | undefined;
   /** In a target that served: the users of the source who had no permission there. */
   readonly newcomers?: readonly string[] | undefined;
+  /** In the target, until a move opens it: the users whose permissions a rehearsal has copied. */
+  readonly rehearsed?: readonly string[] | undefined;
+  /** In the target, until a move opens it: an abort may have left messages of the source there. */
+  readonly hasRest?: true | undefined;
   /** In the target: the messages that its queues had before the first one moved. An abort leaves them there. */
   readonly kept?: readonly { readonly name: string; readonly messages: number }[] | undefined;
   readonly hook?: 'begun' | 'done';

@@ -50,13 +50,14 @@ export class Side extends StateWork implements VhostRun {
     const closing = found && (await isStillClosed(api, found)) ? found : undefined;
     // A run that has lost its lock may have left permissions to restore, and messages to return.
     const { access, borrowed = [] } = found ?? {};
+    const left = identity.role === 'target' && { rehearsed: found?.rehearsed, hasRest: found?.hasRest };
     const earlier = closing?.ended ? closing : closing?.earlier;
     const same = closing?.role === identity.role ? closing : undefined;
     const progress = same?.opened
       ? { opened: true as const, handedOver: same.handedOver, targetServed: same.targetServed }
       : { counted: same?.counted };
     const before = same && !same.ended && { served: same.served, newcomers: same.newcomers, kept: same.kept };
-    const record = { ...identity, ...progress, ...before, access, borrowed, closed: closing?.closed, earlier };
+    const record = { ...identity, ...progress, ...before, ...left, access, borrowed, closed: closing?.closed, earlier };
     return new Side(engine, position, record, false, rabbitmq, user);
   }
 

@@ -2,14 +2,15 @@
 
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { connectionLimit } from '../../api/limits.js';
-import { deletePermission } from '../../api/permissions.js';
+import { deletePermission, listVhostPermissions, type Permission } from '../../api/permissions.js';
 import { listQueues } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
+import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { tagsOf } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
 import { memberNames } from '../../cluster/discovery.js';
 import { isRelayUser } from '../../definitions/own-objects.js';
 import { asUnknown } from '../../errors.js';
+import { countMessages, totalMessages } from '../../queues/message-counts.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 import { followMajority } from '../../runs/nodes/majority-side.js';
 import { connectionsIn } from '../../runs/vhosts/connections.js';
@@ -39,9 +40,28 @@ export async function noteServed(source: Side, target: Side): Promise<void> {
     theirs.queues.some(({ name, counts }) => !queues.has(name) || (counted === undefined && counts?.messages)) ||
     theirs.permissions.some(({ user }) => !users.has(user)) ||
     (await connectionsIn(target, vhost, theirs.permissions)).some(({ user }) => !isRelayUser(user));
-  const permitted = new Set([target.user, ...theirs.permissions.map(({ user }) => user)]);
-  const newcomers = ours.permissions.flatMap(({ user = '' }) => (permitted.has(user) ? [] : user));
+  const newcomers = newcomersOf(target, ours.permissions, theirs.permissions);
   await target.save(wasOpen && (await isUsed()) ? { served: true, newcomers } : { served: false });
+}
+
+/** Call it before a rehearsal copies permissions, which a later move could not tell from the target's own. */
+export async function noteRehearsal(source: Side, target: Side): Promise<void> {
+  const [ours = [], theirs = []] = await Promise.all(
+    [source, target].map(({ api, vhost }) => emptyIfNotFound(api, listVhostPermissions(api, vhost))),
+  );
+  const rehearsed = [...new Set([...(target.record.rehearsed ?? []), ...newcomersOf(target, ours, theirs)])];
+  if (rehearsed.length > 0) await target.save({ rehearsed });
+}
+
+/** Returns the users of the source who have no permission on the target, or have it only from a rehearsal. */
+export function newcomersOf(
+  { user: login, record: { rehearsed = [] } }: Pick<Side, 'user' | 'record'>,
+  ours: readonly Permission[],
+  theirs: readonly Permission[],
+): readonly string[] {
+  const copied = new Set(rehearsed);
+  const permitted = new Set([login, ...theirs.flatMap(({ user = '' }) => (copied.has(user) ? [] : user))]);
+  return ours.flatMap(({ user = '' }) => (permitted.has(user) ? [] : user));
 }
 
 /** Opens a target that served, without the permissions that the run has copied: no client may get into both sides. */
@@ -61,7 +81,7 @@ export interface TargetAnswer {
 
 /** Changes nothing. Undefined if the target does not answer within seconds, or its address leads to another cluster. */
 export function askTarget(source: Side, openCluster: OpenCluster): Promise<TargetAnswer | undefined> {
-  const { vhost, run, to, peers, counted = [] } = source.record;
+  const { vhost, run, to, peers, counted, opened } = source.record;
   const ask = async () => {
     const cluster = await openCluster(to);
     await followMajority(cluster);
@@ -71,7 +91,10 @@ export function askTarget(source: Side, openCluster: OpenCluster): Promise<Targe
     if (!members.some((name) => peers.includes(name)) || (record?.run === run && record.role === 'source')) return;
     const exists = await isFound(getVhost(api, vhost));
     const isOpen = exists && record?.access === undefined && (await connectionLimit(api, vhost)) !== 0;
-    if (record !== undefined || !isOpen || counted.length === 0) return { isOpen, record };
+    if (record !== undefined || !isOpen || counted === undefined) return { isOpen, record };
+    // Only the end of the move removes the record. Otherwise the target has lost its data, even if it has the queues.
+    if (!opened && !(await mayHaveFinished(source))) return undefined;
+    if (counted.length === 0) return { isOpen, record };
     // A blank cluster with the same names lacks the queues that have moved.
     const names = new Set((await listQueues(api, vhost, ['name'])).map(({ name }) => name));
     return counted.some(({ name }) => names.has(name)) ? { isOpen, record } : undefined;
@@ -91,8 +114,21 @@ export const hasFinished = (source: Side, answer: TargetAnswer | undefined): boo
  * True if the target can have opened without a trace in the record of the source. Only Mnesia forgets writes, and the
  * run makes sure that all members have `arrived` before it goes on.
  */
-export async function mayBeOutdated({ api, version, record }: Side): Promise<boolean> {
-  if (record.members.length === 1 || (record.arrived ?? record.hook) === undefined) return false;
+export const mayBeOutdated = async (source: Side): Promise<boolean> =>
+  (source.record.arrived ?? source.record.hook) !== undefined && (await forgetsWrites(source));
+
+/** Earlier versions did not record `arrived`, so the empty queues of the source count too. */
+export async function mayHaveFinished(source: Side): Promise<boolean> {
+  if (!(await forgetsWrites(source))) return false;
+  const { vhost, arrived, hook, counted = [] } = source.record;
+  if ((arrived ?? hook) !== undefined) return true;
+  const names = new Set<unknown>(counted.map(({ name }) => name));
+  const only = ({ name }: { readonly name?: string }) => names.has(name);
+  return totalMessages(await countMessages(source.api, { vhost, only, acceptsLag: true })) === 0;
+}
+
+async function forgetsWrites({ api, version, record }: Side): Promise<boolean> {
+  if (record.members.length === 1) return false;
   const flags = await listFeatureFlags(api).catch(asUnknown);
   return !hasKhepri({ flags, members: [{ overview: { rabbitmq_version: version } }] });
 }

@@ -11,6 +11,8 @@ const abort = '-C blue move-vhost abort --yes';
 const resume = '-C blue move-vhost resume --yes';
 const long = { timeout: 1_200_000 };
 
+type Stored = { name: string; value: { version: number; moves: string } };
+
 function hookIn({ operator }: MoveScene, script: string, name = 'hook'): string {
   const file = join(operator.home, name);
   writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o700 });
@@ -34,6 +36,7 @@ withLab('3.13', 'the endings of move-vhost from', (older) =>
       const { blue, green, type } = scene;
       await blue.fill('orders', 50, { 'x-queue-type': kind });
       const expectBilling = await serveBilling(scene, 'orders', { 'x-queue-type': kind });
+      if (kind === 'classic') await type(`${beside} --definitions-only`);
       await type(`${beside} --hook-switch false`, 75);
       expect(await type(abort, 76)).toMatch(/got 50 messages back.*orders \(20\).*green is open again/s);
       await expectBilling();
@@ -61,16 +64,34 @@ withLab('3.13', 'the endings of move-vhost from', (older) =>
       const hook = hookIn(scene, `touch ${waits}; until test -e ${goes}; do sleep 0.1; done`);
       const moving = type(`${there} --hook-switch ${hook}`);
       await expect.poll(() => existsSync(waits), { timeout: 120_000 }).toBe(true);
-      const stored = await blue.ask<{ name: string }[]>('GET', 'global-parameters');
+      const stored = await blue.ask<Stored[]>('GET', 'global-parameters');
       writeFileSync(goes, '');
       await moving;
-      for (const one of stored.filter(({ name }) => name.startsWith('rabbitctl')))
-        await blue.ask('PUT', `global-parameters/${one.name}`, one);
+      // Only a cluster of several nodes forgets writes.
+      const widened = ({ version, moves }: Stored['value']) => {
+        const records = JSON.parse(moves) as { members: string[] }[];
+        for (const { members } of records) members.push('rabbit@other');
+        return { version, moves: JSON.stringify(records) };
+      };
+      for (const { name, value } of stored.filter((one) => one.name.startsWith('rabbitctl')))
+        await blue.ask('PUT', `global-parameters/${name}`, { value: name.endsWith('moves') ? widened(value) : value });
       const refusal = await type(`${abort} --take-over`, 69);
       expect([await blue.serves(), await green.serves()]).toEqual([false, true]);
       expect(await type(advice(refusal, 'To end the run'))).toContain('green serves');
       expect([await blue.serves(), await green.numbers('orders')]).toEqual([false, range(5)]);
       await scene.expectClean();
+    });
+
+    test('a green that was rebuilt from definitions does not count as finished', async () => {
+      const { blue, green, type } = await open();
+      await blue.fill('orders', 5);
+      await type(`${there} --hook-switch false`, 75);
+      await green.remove();
+      await green.create();
+      await green.fill('orders', 0);
+      expect(await type(resume, 75)).toContain('does not lead to the target');
+      expect(await type(`${abort} --allow-unreached-node`, 76)).toMatch(/clear_permissions.*set_vhost_limits/s);
+      expect(await blue.serves()).toBe(true);
     });
 
     test('abort changes nothing while green is open by hand', async () => {
