@@ -150,7 +150,8 @@ withLab('3.13', 'move-vhost from', (older) =>
       await toolSays(green.host, 'set_disk_free_limit', '100000GB');
       const held = await killAtWrite(resume, 0).finally(() => toolSays(green.host, 'set_disk_free_limit', '50MB'));
       expect(held).toMatchObject({ code: 76, output: expect.stringContaining('outage has reached 5.0 s') });
-      expect((await blue.numbers('orders')).join()).toBe(range(3000).join());
+      // A batch has several consumers, and a quorum queue takes their messages back in any order of these.
+      expect((await blue.numbers('orders')).toSorted((one, other) => one - other).join()).toBe(range(3000).join());
       await until(
         'the alarm to end',
         async () => !(await green.ask<{ disk_free_alarm: boolean }[]>('GET', 'nodes'))[0]?.disk_free_alarm,
