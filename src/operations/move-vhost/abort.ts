@@ -50,7 +50,7 @@ async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: b
   if (hasFinished(source, answer))
     throw refusal(
       `the two records disagree: ${to} serves ${vhost}, but the record on ${from} says that it has not opened yet`,
-      `The move has finished, and the end of a partition has brought back an older record. To end the run, which leaves ${to} serving and ${from} closed: ${resume}`,
+      `Each cluster keeps a record of this run. The move has finished, but ${from} has lost its last steps, probably when a network partition healed. To end the run, which leaves ${to} serving and ${from} closed: ${resume}`,
     );
   if (servesUnrecorded(source, answer)) {
     const limits = { ...(await listVhostLimits((await openCluster(to)).api, vhost))[0]?.value, 'max-connections': 0 };

@@ -32,7 +32,7 @@ export const isTargetError = ({ from, to, vhost }: MoveRecord, action: string): 
     hint: lines(
       `Only its source can go on: ${commandInCluster(from, 'move-vhost', [action])}`,
       `If that command leads here too, give ${from} an address that the switch of your applications does not change.`,
-      `If ${from} has no open run, the end of a partition has brought this lock back. Remove it: ${commandInCluster(to, 'clear_global_parameter', ['rabbitctl_lock'])}`,
+      `If ${from} has no open run, this lock is left over, probably from a network partition that has healed. Remove it: ${commandInCluster(to, 'clear_global_parameter', ['rabbitctl_lock'])}`,
       `If the move had finished, then repeat it to open ${to}: ${commandInCluster(from, 'move-vhost', [], { vhost, to })}`,
     ),
   });

@@ -29,7 +29,9 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
   const source = await openSource({ ...engine, signal: AbortSignal.any([engine.signal, timeUp.signal]) });
   const answer = source.isStored && source.record.closed ? await askTarget(source, openCluster) : undefined;
   if (hasFinished(source, answer)) {
-    source.warn(`${to} serves ${vhost} already. The end of a partition has taken that out of the record on ${from}`);
+    source.warn(
+      `${to} serves ${vhost} already. ${from} has lost the last steps of this run, probably when a network partition healed`,
+    );
     await source.save({ opened: true, aborting: undefined });
   }
   if (source.record.aborting || (answer?.record?.run === engine.run && answer.record.ended))
