@@ -30,6 +30,9 @@ const withOwnProcess = [
   ...['amqp', 'api', 'cli', 'doctor', 'operations', 'runs'].flatMap((folder) =>
     testsIn(`test/${folder}`).filter((file) => /\b(vi|process)\./.test(readFileSync(file, 'utf8'))),
   ),
+  ...['commands', 'definitions'].flatMap((folder) =>
+    testsIn(`test/${folder}`).filter((file) => readFileSync(file, 'utf8').includes('vi.mock(')),
+  ),
 ];
 
 const leftToCi = runsTier('ci') ? [] : slowUnitFiles.map((file) => `test/${file}`);
