@@ -80,7 +80,11 @@ withLab('trixie', 'a file of 100 MB, over TLS', (lab: () => Lab) => {
       most = Math.max(most, peakMemory(child.pid));
     }, 20);
     const { code, stdout, stderr } = await watched.ended.finally(() => clearInterval(timer));
-    expect({ name, code, stderr }).toEqual({ name, code: 0, stderr: '' });
+    expect({ name, code, stderr }).toEqual({
+      name,
+      code: 0,
+      stderr: expect.stringMatching(/^.* has the unknown list .?nobody_knows.*\n$/),
+    });
     expect(stdout).toContain('Successfully started definition import');
     return most;
   }
