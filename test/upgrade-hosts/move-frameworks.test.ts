@@ -101,6 +101,8 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'fwb' }, 'move-vhost takes the fra
         .toEqual([
           ...(to === 'green' ? ['--allow-lost-replicas'] : []),
           ...(vhost === 'track' ? ['--allow-message-loss'] : []),
+          // A shovel in mail feeds it.
+          ...(vhost === 'audit' ? ['--allow-stopped-links'] : []),
         ]);
       const resume = `rabbitctl -C ${from} move-vhost resume --yes`;
       const links =
