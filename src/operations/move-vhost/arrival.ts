@@ -82,8 +82,9 @@ export async function describeReturn(source: Side, target: Side): Promise<string
   const { counted: expected = [], from } = source.record;
   const names = new Set(expected.map(({ name }) => name));
   const counts = await countQueues(source, ({ name }) => names.has(name));
-  // A slow quorum queue answers 0.
-  const isUnknown = ({ queue, ready }: Count) => ready === undefined || (ready === 0 && queue.type === 'quorum');
+  // A slow quorum queue answers 0. The consumers of a failed node hold their messages until it returns.
+  const isUnknown = ({ queue, ready, isHeld }: Count) =>
+    isHeld || ready === undefined || (ready === 0 && queue.type === 'quorum');
   const filled = new Set(expected.flatMap(({ name, messages }) => (messages > 0 ? name : [])));
   if (counts.some((count) => filled.has(count.queue.name) && isUnknown(count))) return undefined;
   const held = new Map(counts.map(({ queue, ready }) => [queue.name, ready]));
