@@ -96,14 +96,12 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'fwb' }, 'move-vhost takes the fra
         tell(`needs ${needed.join(' ')}: ${output.match(/^ +✗ .*/gm)?.join(';')}`);
         ({ code, output } = await mover.move(vhost, from, to, needed));
       }
-      expect
-        .soft(needed, output)
-        .toEqual([
-          ...(to === 'green' ? ['--allow-lost-replicas'] : []),
-          ...(vhost === 'track' ? ['--allow-message-loss'] : []),
-          // A shovel in mail feeds it.
-          ...(vhost === 'audit' ? ['--allow-stopped-links'] : []),
-        ]);
+      expect.soft(needed, output).toEqual([
+        ...(to === 'green' ? ['--allow-lost-replicas'] : []),
+        ...(vhost === 'track' ? ['--allow-message-loss'] : []),
+        // A shovel in mail feeds it.
+        ...(vhost === 'audit' ? ['--allow-stopped-links'] : []),
+      ]);
       const resume = `rabbitctl -C ${from} move-vhost resume --yes`;
       const links =
         to === 'green' ? declareLinks(gatewayOf(green())).filter((one) => one.includes(`-p ${vhost} `)) : [];
