@@ -115,9 +115,14 @@ export const hasFinished = (source: Side, answer: TargetAnswer | undefined): boo
  * run makes sure that all members have `arrived` before it goes on.
  */
 export const mayBeOutdated = async (source: Side): Promise<boolean> =>
-  (source.record.arrived ?? source.record.hook) !== undefined && (await forgetsWrites(source));
+  source.record.members.length > 1 &&
+  (source.record.arrived ?? source.record.hook) !== undefined &&
+  (await forgetsWrites(source));
 
-/** Earlier versions did not record `arrived`, so the empty queues of the source count too. */
+/**
+ * Earlier versions did not record `arrived`, so the empty queues of the source count too. Even a single node with Mnesia
+ * can lose its last writes, in a power failure.
+ */
 export async function mayHaveFinished(source: Side): Promise<boolean> {
   if (!(await forgetsWrites(source))) return false;
   const { vhost, arrived, hook, counted = [] } = source.record;
@@ -127,8 +132,7 @@ export async function mayHaveFinished(source: Side): Promise<boolean> {
   return totalMessages(await countMessages(source.api, { vhost, only, acceptsLag: true })) === 0;
 }
 
-async function forgetsWrites({ api, version, record }: Side): Promise<boolean> {
-  if (record.members.length === 1) return false;
+async function forgetsWrites({ api, version }: Side): Promise<boolean> {
   const flags = await listFeatureFlags(api).catch(asUnknown);
   return !hasKhepri({ flags, members: [{ overview: { rabbitmq_version: version } }] });
 }

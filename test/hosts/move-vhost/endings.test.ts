@@ -67,14 +67,8 @@ withLab('3.13', 'the endings of move-vhost from', (older) =>
       const stored = await blue.ask<Stored[]>('GET', 'global-parameters');
       writeFileSync(goes, '');
       await moving;
-      // Only a cluster of several nodes forgets writes.
-      const widened = ({ version, moves }: Stored['value']) => {
-        const records = JSON.parse(moves) as { members: string[] }[];
-        for (const { members } of records) members.push('rabbit@other');
-        return { version, moves: JSON.stringify(records) };
-      };
       for (const { name, value } of stored.filter((one) => one.name.startsWith('rabbitctl')))
-        await blue.ask('PUT', `global-parameters/${name}`, { value: name.endsWith('moves') ? widened(value) : value });
+        await blue.ask('PUT', `global-parameters/${name}`, { value });
       const refusal = await type(`${abort} --take-over`, 69);
       expect([await blue.serves(), await green.serves()]).toEqual([false, true]);
       expect(await type(advice(refusal, 'To end the run'))).toContain('green serves');
@@ -85,7 +79,9 @@ withLab('3.13', 'the endings of move-vhost from', (older) =>
     test('a green that was rebuilt from definitions does not count as finished', async () => {
       const { blue, green, type } = await open();
       await blue.fill('orders', 5);
-      await type(`${there} --hook-switch false`, 75);
+      // Green refuses this message, so the move pauses half-way.
+      await blue.use((channel) => channel.sendToQueue('orders', Buffer.alloc(17 * 2 ** 20, '7')));
+      await type(there, 75);
       await green.remove();
       await green.create();
       await green.fill('orders', 0);

@@ -6,6 +6,7 @@ import type { MoveRecord } from '../../../src/operations/move-vhost/record.js';
 import type { Side } from '../../../src/operations/move-vhost/side.js';
 import { mayHaveFinished, newcomersOf } from '../../../src/operations/move-vhost/standing.js';
 import type { QueueFacts } from '../../../src/queues/rules/queue-facts.js';
+import { fakeApi } from '../../commands/fakes.js';
 
 vi.mock('../../../src/operations/move-vhost/transfer.js', () => ({
   countQueues: async () => [{ queue: { name: 'orders', type: 'classic' }, ready: 40 }],
@@ -21,8 +22,13 @@ test('the permissions that a rehearsal has copied do not count as those of the t
   expect(newcomersOf(side({ rehearsed: ['shop'] }), ours, theirs)).toEqual(['shop', 'new']);
 });
 
-test('a source of one node cannot have forgotten the end of a move', async () => {
-  expect(await mayHaveFinished(side({ members: ['rabbit@blue'], hook: 'begun' }))).toBe(false);
+test.each([
+  ['enabled', false],
+  ['disabled', true],
+])('with khepri_db %s, a source may have forgotten the end of a move: %s', async (state, mayHave) => {
+  const api = fakeApi({ 'GET feature-flags': [{ name: 'khepri_db', state }] });
+  const source = side({ members: ['rabbit@blue'], hook: 'begun' }, { api, version: '4.1.3' });
+  expect(await mayHaveFinished(source)).toBe(mayHave);
 });
 
 test('the messages that an abort has left are not offered for a purge', () => {
