@@ -51,7 +51,7 @@ type Note = (line: string) => void;
 function reportFilter({ name }: CurrentUser, seen: number, note: Note): void {
   const filter = `user "${name}" sees only its own objects`;
   if (seen === 0)
-    throw new TagNeeded(`${filter} and has none, so it cannot tell whether there are others`, {
+    throw new TagNeeded(`${filter}. That list is empty, but other users may have such objects`, {
       tag: 'monitoring',
       username: name,
     });
