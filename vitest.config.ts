@@ -2,10 +2,10 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { parseCLI } from 'vitest/node';
-import LongestFirst from './test/longest-first.js';
-import { JournalReporter, passedFiles } from './test/test-journal.js';
-import { runsTier, slowUnitFiles, tierOf } from './test/tiers.js';
-import { timeLimits } from './test/time-limits.js';
+import { timeLimits } from './test/helpers/time-limits.js';
+import LongestFirst from './test/runner/longest-first.js';
+import { JournalReporter, passedFiles } from './test/runner/test-journal.js';
+import { runsTier, slowUnitFiles, tierOf } from './test/runner/tiers.js';
 
 const { filter: paths } = parseCLI(['vitest', ...process.argv.slice(2)]);
 // Workers inherit the variable.
@@ -44,10 +44,10 @@ const maxWorkers = process.env.RABBITCTL_LABS === undefined ? 3 : 1;
 
 export default defineConfig({
   test: {
-    setupFiles: ['test/without-colour-settings.ts', 'test/without-earlier-containers.ts'],
+    setupFiles: ['test/runner/without-colour-settings.ts', 'test/runner/without-earlier-containers.ts'],
     reporters: [
-      './test/progress-reporter.ts',
-      './test/count-reporter.ts',
+      './test/runner/progress-reporter.ts',
+      './test/runner/count-reporter.ts',
       ...(journal ? [new JournalReporter(journal)] : []),
     ],
     // All projects share the workers, so that no worker waits for a project's last file. `LongestFirst` sets the order.

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --import tsx
 import '../src/cli/default-home.ts';
 import { start } from '../src/cli/main.ts';
-import { sourceConfig } from '../test/sources.ts';
+import { sourceConfig } from '../test/helpers/sources.ts';
 
 await start(await sourceConfig());

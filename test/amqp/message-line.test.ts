@@ -9,7 +9,7 @@ import { PropertyTap } from '../../src/amqp/property-tap.js';
 import { publishOptions } from '../../src/amqp/publish-options.js';
 import { readProperties } from '../../src/amqp/read-properties.js';
 import { DataError } from '../../src/errors.js';
-import { between, inChunks, seeded } from '../properties.js';
+import { between, inChunks, seeded } from '../helpers/properties.js';
 
 const require = createRequire(import.meta.url);
 const defs = require('../../node_modules/amqplib/lib/defs.js');

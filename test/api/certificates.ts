@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { lacks } from '../programs.mjs';
+import { lacks } from '../helpers/programs.mjs';
 
 const hasOpenssl = !lacks('openssl');
 

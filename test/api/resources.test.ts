@@ -14,7 +14,7 @@ import * as users from '../../src/api/users.js';
 import * as vhosts from '../../src/api/vhosts.js';
 import { collectItems } from '../../src/async/items.js';
 import { NotFound, TimedOut } from '../../src/errors.js';
-import { itemsByRequest } from '../items-by-request.js';
+import { itemsByRequest } from '../helpers/items-by-request.js';
 
 type Seen = [method: string, path: string, options?: RequestOptions | undefined];
 

@@ -1,9 +1,9 @@
 import type { readFile } from 'node:fs/promises';
 import { afterAll, expect, test, vi } from 'vitest';
 import { path } from '../../src/api/management-api.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
-import { outlastsTest } from '../time-limits.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
+import { outlastsTest } from '../helpers/time-limits.js';
 import { Authority } from './certificates.js';
 import { api, failure, serveRaw } from './servers.js';
 import { Tunnel } from './tunnel.js';

@@ -4,10 +4,10 @@
 import { appendFileSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { programArgv } from '../helpers/program.js';
 import { MessageScene } from '../hosts/message-files/scene.js';
 import { localEnvironment } from '../hosts/operator.js';
 import { findLab, upLab } from '../lab/lab.js';
-import { programArgv } from '../program.js';
 import { type Candidate, here } from './measure.js';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;

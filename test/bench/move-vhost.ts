@@ -2,12 +2,12 @@
 // `-- --times 0` omits the longest move. Needs an otherwise idle machine.
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { programArgv } from '../helpers/program.js';
 import { Broker } from '../hosts/move-vhost/broker.js';
 import { localEnvironment, Operator } from '../hosts/operator.js';
 import { run } from '../lab/child-process.js';
 import { findLab, upLab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
-import { programArgv } from '../program.js';
 import { here } from './measure.js';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;

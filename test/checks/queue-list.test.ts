@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { queueSubjects } from '../../src/checks/finding.js';
 import { joinQueues } from '../../src/checks/queue-list.js';
-import { seeded, textOf } from '../properties.js';
+import { seeded, textOf } from '../helpers/properties.js';
 
 const named = (names: readonly string[], facts = {}) => names.map((name) => ({ vhost: 'shop', name, ...facts }));
 

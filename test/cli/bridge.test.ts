@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
-import { programArgv } from '../program.js';
-import { seeded, textOf } from '../properties.js';
+import { programArgv } from '../helpers/program.js';
+import { seeded, textOf } from '../helpers/properties.js';
 import { broker } from './broker.js';
 import { run, table } from './world.js';
 

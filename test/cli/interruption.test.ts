@@ -12,7 +12,7 @@ import { Interrupted } from '../../src/errors.js';
 import { nothing, type Result } from '../../src/format/result.js';
 import { follow, isEndingPrograms } from '../../src/ssh/follow.js';
 import { CommandLimits } from '../../src/ssh/limits.js';
-import { program } from '../program.js';
+import { program } from '../helpers/program.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';
 import { ended, startTool } from './run-tool.js';

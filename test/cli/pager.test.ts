@@ -5,8 +5,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { isInteractiveShell } from '../../src/cli/pager.js';
 import { quoteWords } from '../../src/text/quote.js';
 import { json, serve } from '../api/servers.js';
+import { programArgv } from '../helpers/program.js';
 import { Watched } from '../hosts/processes.js';
-import { programArgv } from '../program.js';
 import { builtTool } from './built-tool.js';
 import { start } from './run-tool.js';
 

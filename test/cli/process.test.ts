@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { programArgv } from '../program.js';
+import { programArgv } from '../helpers/program.js';
 import { record } from '../watch/records.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';

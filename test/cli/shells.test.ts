@@ -5,11 +5,11 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
 import { json, serve } from '../api/servers.js';
+import { lacks } from '../helpers/programs.mjs';
+import { skipWithout, titled } from '../helpers/skipping.js';
 import { tryRun } from '../lab/child-process.js';
 import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
-import { lacks } from '../programs.mjs';
-import { skipWithout, titled } from '../skipping.js';
 import { builtTool } from './built-tool.js';
 
 // Tests TAB in real shells. A stub program prints each argument of the completed line in brackets.

@@ -1,5 +1,5 @@
 import { beforeAll, expect, it } from 'vitest';
-import { programArgv } from '../program.js';
+import { programArgv } from '../helpers/program.js';
 import { broker } from './broker.js';
 import { builtTool } from './built-tool.js';
 import { ended, start } from './run-tool.js';

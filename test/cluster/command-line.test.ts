@@ -7,7 +7,7 @@ import { queueTypeFor } from '../../src/cluster/runs/run-options.js';
 import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
 import { commandLinesIn } from '../cli/example-words.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 import { table } from '../surface/snapshot.js';
 
 const values: Record<string, string> = {

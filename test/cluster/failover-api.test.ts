@@ -5,7 +5,7 @@ import { type ManagementApi, path, type RequestOptions } from '../../src/api/man
 import { FailoverApi, type FailoverCandidate, NoNodeAnswers } from '../../src/cluster/failover-api.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, TimedOut, type Unavailable } from '../../src/errors.js';
 import { json, serve } from '../api/servers.js';
-import { outlastsTest } from '../time-limits.js';
+import { outlastsTest } from '../helpers/time-limits.js';
 
 const refused = () => new ApiUnavailable('refused', 'nothing listens on mq:15672', { reached: false });
 const cut = () => new ApiUnavailable('cut', 'the connection was cut', { reached: true });

@@ -26,7 +26,7 @@ import type { Manifest } from '../../src/runs/backup-files/backup-directory.js';
 import { api, bodyOf, json, serve } from '../api/servers.js';
 import { builtTool } from '../cli/built-tool.js';
 import { run } from '../cli/world.js';
-import { programArgv } from '../program.js';
+import { programArgv } from '../helpers/program.js';
 import { fakeApi, type Given, runCommand } from './fakes.js';
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-definitions-'));

@@ -5,7 +5,7 @@ import type { NodeToolOptions } from '../../src/cli/context.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
 import { withTool } from '../cluster/with-tool.js';
-import { itemsByRequest } from '../items-by-request.js';
+import { itemsByRequest } from '../helpers/items-by-request.js';
 
 export interface Seen {
   readonly request: string;

@@ -6,7 +6,7 @@ import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/error
 import { unknownLine } from '../../src/health/report-text.js';
 import { failed, nodeOf, row } from '../checks/clusters.js';
 import { run } from '../cli/world.js';
-import { seeded, textOf } from '../properties.js';
+import { seeded, textOf } from '../helpers/properties.js';
 import { type Answers, type Given, runCommand } from './fakes.js';
 
 const name = 'rabbit@mq1';

@@ -15,7 +15,7 @@ import { groupQueues, parseShardName, shardName } from '../../src/queues/shards.
 import { redactedLine } from '../../src/ssh/redact.js';
 import { hideInJson } from '../../src/text/hide-secrets.js';
 import { run } from '../cli/world.js';
-import { between, position, seeded, textOf } from '../properties.js';
+import { between, position, seeded, textOf } from '../helpers/properties.js';
 import { fakeApi, instanceOf, runCommand } from './fakes.js';
 
 const pieces = [...'a1:@/?#%&"\\ ,$é€{}', '://', '.shard-1', '?password='];

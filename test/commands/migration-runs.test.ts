@@ -17,7 +17,7 @@ import {
 } from '../../src/operations/migrate-queues/plan/record.js';
 import { entersWithoutConnection, localVhostOf, withPause } from '../../src/runs/vhosts/link-uris.js';
 import { run } from '../cli/world.js';
-import { seeded, textOf } from '../properties.js';
+import { seeded, textOf } from '../helpers/properties.js';
 
 it.each(['run', 'finish', 'resume', 'abort'])('%s refuses an unknown state before connecting', async (name) => {
   const ran = await run(['migrate-queues', name, '--state-timeout', 'move-ou=5']);

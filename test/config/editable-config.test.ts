@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { EditableConfig } from '../../src/config/editable-config.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'rabbitctl-edit-'));
 afterAll(() => rmSync(folder, { recursive: true }));

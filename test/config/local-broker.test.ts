@@ -7,7 +7,7 @@ import { parseEnvConf } from '../../src/config/local-broker.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
 import { Unavailable } from '../../src/errors.js';
 import { fakeApi } from '../commands/fakes.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 test.each([
   ['# NODENAME=rabbit\n', undefined, false],

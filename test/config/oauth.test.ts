@@ -6,7 +6,7 @@ import { NoTokenNow } from '../../src/api/errors.js';
 import type { Tokens } from '../../src/config/secrets.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
 import { Authority } from '../api/certificates.js';
-import { skipWithout } from '../skipping.js';
+import { skipWithout } from '../helpers/skipping.js';
 import { given, refusing } from './authorization-server.js';
 import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.js';
 

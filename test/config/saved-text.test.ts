@@ -6,7 +6,7 @@ import { cacheDirectory } from '../../src/config/private-file.js';
 import { json, serve } from '../api/servers.js';
 import { broker } from '../cli/broker.js';
 import { run, World } from '../cli/world.js';
-import { savedForms, utf16 } from '../saved-text.js';
+import { savedForms, utf16 } from '../helpers/saved-text.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'rabbitctl-saved-'));
 afterAll(() => rmSync(folder, { recursive: true }));

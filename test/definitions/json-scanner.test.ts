@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DefinedObjects } from '../../src/definitions/defined-objects.js';
 import { JsonScanner, JsonSyntaxError } from '../../src/definitions/json-scanner.js';
-import { between, position, seeded, textOf } from '../properties.js';
+import { between, position, seeded, textOf } from '../helpers/properties.js';
 
 /** Returns the members that the scanner reports, or the hint of its error. */
 function scan(text: string, step = text.length): Record<string, unknown> | string {

@@ -5,7 +5,7 @@ import { rewriteList } from '../../src/api/definitions.js';
 import { listOf } from '../../src/definitions/document.js';
 import { type Transformation, transformDefinitions } from '../../src/definitions/transform.js';
 import { noLimit } from '../../src/queues/quorum/policies.js';
-import { between, inChunks, seeded } from '../properties.js';
+import { between, inChunks, seeded } from '../helpers/properties.js';
 
 const queue = (name: string, args = {}, durable = true) => ({
   vhost: '/',

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseDefinitions, unknownNameWarnings } from '../../src/definitions/read-definitions.js';
 import { requireReadableBindings } from '../../src/definitions/stale-bindings.js';
+import { position, seeded } from '../helpers/properties.js';
 import { allSlips } from '../hosts/definition-slips/slips.js';
-import { position, seeded } from '../properties.js';
 
 const read = (document: object) => parseDefinitions(JSON.stringify(document), 'shop.json');
 const binding = {

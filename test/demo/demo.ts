@@ -1,9 +1,9 @@
 import { parseArgs } from 'node:util';
+import { brokerSource, whatToInstall } from '../helpers/programs.mjs';
 import { askForHosts } from '../lab/consent.js';
 import { labPackages, labUnavailable } from '../lab/debian-packages.js';
 import { repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr, stopwatch } from '../lab/report.js';
-import { brokerSource, whatToInstall } from '../programs.mjs';
 import type { DemoCluster } from './demo-cluster.js';
 import { startHosts } from './hosts.js';
 import { condaInstallation, installationOf, unpackedInstallation } from './installations.js';

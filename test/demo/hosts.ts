@@ -1,8 +1,8 @@
 import { join } from 'node:path';
+import { programArgv } from '../helpers/program.js';
 import { type Lab, upLab } from '../lab/lab.js';
 import { packagesOf, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
-import { programArgv } from '../program.js';
 import { publishVersions } from '../upgrade-hosts/cluster-of-lab.js';
 import type { DemoCluster } from './demo-cluster.js';
 import { writeLauncher } from './launcher.js';

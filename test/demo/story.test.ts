@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { brokerSource } from '../helpers/programs.mjs';
+import { titled } from '../helpers/skipping.js';
 import { tryRun } from '../lab/child-process.js';
 import { labUnavailable } from '../lab/debian-packages.js';
-import { brokerSource } from '../programs.mjs';
-import { titled } from '../skipping.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 
 // Where hosts can run, other tests cover the same ground, so only the sweeps repeat it.
 const isWanted = labUnavailable() !== undefined || runsTier('all');

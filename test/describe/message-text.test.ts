@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Message } from '../../src/api/messages.js';
 import { indentJson, messageBlocks } from '../../src/describe/message-text.js';
 import { painter } from '../../src/format/colours.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 const layout = { width: 200, paint: painter(false), silent: false, tableHeaders: true };
 const block = (message: Message, showsAll = false) => messageBlocks([message], showsAll, layout).join('');

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.js';
 import { commandHere, commandOnMachine, commandToType } from '../../src/text/advice.js';
-import { between, listOf, seeded } from '../properties.js';
+import { between, listOf, seeded } from '../helpers/properties.js';
 
 afterEach(() => foldFor({}));
 

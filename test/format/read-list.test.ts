@@ -4,7 +4,7 @@ import { printErlang } from '../../src/format/erlang/print.js';
 import * as json from '../../src/format/json.js';
 import { readList } from '../../src/format/read-list.js';
 import { proplist } from '../../src/format/table-cell.js';
-import { seeded, textOf } from '../properties.js';
+import { seeded, textOf } from '../helpers/properties.js';
 
 const columns = ['name', 'messages'];
 const pieces = ['', 'a', '"', ',', '","', '\n', '\r\n', '\t', '\\', '[', 'ü', '語', '0', '12'];

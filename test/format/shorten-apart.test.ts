@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { displayWidth } from '../../src/format/prose.js';
 import { shortenApart } from '../../src/format/shorten-apart.js';
 import { rowLines } from '../../src/watch/layout.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 test.each([
   ['billing.invoice.retry shipping.parcel.retry', 'billing.inv… shipping.pa…'],

@@ -3,9 +3,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Host } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { quoteWords } from '../../src/text/quote.js';
+import { between, seeded } from '../helpers/properties.js';
 import type { Lab } from '../lab/lab.js';
 import { withLab } from '../lab/with-lab.js';
-import { between, seeded } from '../properties.js';
 import { lastHosts } from './two-hosts.js';
 
 const runs = 10_000;

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { asAdministrator } from './as-administrator.js';

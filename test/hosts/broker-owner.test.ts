@@ -6,7 +6,7 @@ import { run } from '../lab/child-process.js';
 import { OwnBroker } from '../lab/own-broker.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { Operator } from './operator.js';
 
 // The host's packaged broker keeps running beside these, so a path of Debian's layout would lead to the wrong node.

@@ -8,7 +8,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { parseValid } from '../output/schemas.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
 import { ensureAlone } from './states.js';

@@ -7,7 +7,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { startApplication } from '../traffic/application.js';
 import { asAdministrator } from './as-administrator.js';
 import { clusterOfTwo } from './cluster-of-two.js';

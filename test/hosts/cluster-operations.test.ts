@@ -3,7 +3,7 @@ import type { RunEvent } from '../../src/runs/records/event.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';

@@ -7,9 +7,9 @@ import { labUnavailable } from '../lab/debian-packages.js';
 import { EngineContainer } from '../lab/engine-container.js';
 import { reportToStderr } from '../lab/report.js';
 import { until } from '../lab/until.js';
+import { runsTier } from '../runner/tiers.js';
 import { awkwardArguments } from '../ssh/awkward.js';
 import { noSshd, Scratch } from '../ssh/sshd.js';
-import { runsTier } from '../tiers.js';
 import { Operator } from './operator.js';
 import { Watched } from './processes.js';
 

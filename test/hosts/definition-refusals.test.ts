@@ -11,7 +11,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { recorded } from '../parity/recorded.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
 import { type Case, keyCases, linkCases, objectOf, ruleCases } from './definition-cases.js';
 import { Operator } from './operator.js';

@@ -5,7 +5,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import type { Operator } from './operator.js';
 import { outputOf, toolSays } from './states.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { reads, wholeCluster, writes } from './tagged-commands.js';
 import { TaggedHost } from './tagged-host.js';
 import { wrongAnswers } from './wrong-answers.js';

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { programArgv } from '../helpers/program.js';
 import { tryRun } from '../lab/child-process.js';
 import { ComposeEngine, composeUnavailable, imageSeries } from '../lab/compose-engine.js';
 import { reportToStderr } from '../lab/report.js';
-import { programArgv } from '../program.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { localEnvironment, Operator } from './operator.js';
 import { outputOf } from './states.js';
 

@@ -5,7 +5,7 @@ import type { WatchRecord } from '../../src/watch/record.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { closedPort, startBalancer } from './balancer.js';
 import { clusterOfTwo } from './cluster-of-two.js';
 import { healthRunner } from './health-asked.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { writeConfig } from './config-file.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
 import { ensureAlone, outputOf } from './states.js';

@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { programArgv } from '../helpers/program.js';
 import { type Finished, tryRun } from '../lab/child-process.js';
 import { labUnavailable } from '../lab/debian-packages.js';
 import { type LocalBrokers, startLocalBrokers } from '../lab/local-brokers.js';
 import { until } from '../lab/until.js';
-import { programArgv } from '../program.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { localEnvironment } from './operator.js';
 

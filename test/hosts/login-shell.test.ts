@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { asAdministrator } from './as-administrator.js';
 import { clusterOfTwo } from './cluster-of-two.js';

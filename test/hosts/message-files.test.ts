@@ -4,7 +4,7 @@ import { compareVersions } from '../../src/versions/capabilities.js';
 import { installMissing } from '../lab/debian-packages.js';
 import { rabbitVersionAt } from '../lab/management.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { withPeer } from './cluster-of-two.js';
 import { linesOf, MessageScene, upTo } from './message-files/scene.js';
 

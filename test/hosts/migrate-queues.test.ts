@@ -1,6 +1,6 @@
 import { beforeAll, describe } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { describeBackups } from './migration/backups.js';
 import { describeChanges } from './migration/changes.js';
 import { describeHashKeys } from './migration/hash-keys.js';

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { AmqpSession } from '../../src/amqp/session.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { withPeer } from './cluster-of-two.js';
 import { bodyOf, moveScene, range, vhost } from './move-scene.js';
 

@@ -2,9 +2,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { programArgv } from '../helpers/program.js';
 import { type Finished, run, tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
-import { programArgv } from '../program.js';
 import { type ConfigOptions, writeConfig } from './config-file.js';
 
 export interface RunAs {

@@ -11,7 +11,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { closedPort } from './balancer.js';
 import { Operator } from './operator.js';
 import { ensureAlone, outputOf } from './states.js';

@@ -12,7 +12,7 @@ import { api } from '../api/servers.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
 import { ensureAlone, outputOf, toolSays } from './states.js';

@@ -15,7 +15,7 @@ import {
 } from '../lab/second-broker.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { expectDone } from '../upgrade-hosts/run-with-fault.js';
 import { withTraffic } from '../upgrade-hosts/traffic-through.js';
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';

@@ -6,7 +6,7 @@ import { connect } from 'amqplib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { killShardedDeclaration, killShardedDeletion } from './kills.js';
 import { Operator } from './operator.js';
 import { pluginBench, publishKey, takeAll } from './plugin-bench.js';

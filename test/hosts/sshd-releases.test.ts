@@ -1,6 +1,6 @@
 import { describe } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { describeSshd } from './sshd-of-hosts.js';
 
 // Tests OpenSSH 10.0, and 9.2 in the sweeps. In test/upgrade-hosts, mirrored-release.test.ts tests the sshd of Debian

@@ -6,7 +6,7 @@ import { openHost } from '../../src/ssh/ssh-host.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { expectDone, pausedIn, runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { ensureAlone, ensureCluster, members, outputOf, runningMembers } from './states.js';

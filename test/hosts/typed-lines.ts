@@ -2,9 +2,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { quoteWords } from '../../src/text/quote.js';
+import { programArgv } from '../helpers/program.js';
 import { tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
-import { programArgv } from '../program.js';
 import { localEnvironment } from './operator.js';
 
 /**

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe } from 'vitest';
-import { programArgv } from '../program.js';
+import { programArgv } from '../helpers/program.js';
 import { type Finished, run, type StartOptions, tryRun } from './child-process.js';
 import { labUnavailable } from './debian-packages.js';
 import { labRoot } from './places.js';

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lacks } from '../programs.mjs';
+import { lacks } from '../helpers/programs.mjs';
 import { run, tryRun } from './child-process.js';
 import { withLock } from './lock.js';
 import { effectOfInstalling } from './own-apt.js';

@@ -1,4 +1,4 @@
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 
 /**
  * The shared labs that test files need, in the form of RABBITCTL_LABS. Labs start before any test file is loaded, so

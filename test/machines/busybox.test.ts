@@ -9,9 +9,9 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.js';
 import { parseDataContents } from '../../src/operations/repair-node/node-data.js';
 import { script } from '../../src/ssh/script.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { installMissing, labUnavailable } from '../lab/debian-packages.js';
 import { reportToStderr } from '../lab/report.js';
-import { describeUnless } from '../skipping.js';
 
 const node = 'rabbit@mq1';
 const data = `home/mnesia/${node}`;

@@ -3,7 +3,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createCommandTable } from '../../src/cli/command-table.js';
-import { sourceConfig } from '../sources.js';
+import { sourceConfig } from '../helpers/sources.js';
 import { manPages } from './man-pages.js';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));

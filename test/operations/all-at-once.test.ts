@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { recordedRuns } from '../../src/runs/records/journal.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { finishKilledRun } from './simulation/killed-at-any-step.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, patch, type Scene, series, statesOf } from './simulation/scene.js';

@@ -1,6 +1,6 @@
 // One read fails at each position of a plan or a run. Neither may then claim what it has not seen.
 import { expect, it, vi } from 'vitest';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { open as openAddition } from './add-node-scene.js';
 import { open as openRemoval } from './remove-node-scene.js';
 import { open as openReplacement } from './replace-node-scene.js';

@@ -8,7 +8,7 @@ import { environmentFile, type FileEntry } from '../../src/runs/install/files.js
 import { loginFindings } from '../../src/runs/install/first-node.js';
 import { type InstallTarget, planHostNames } from '../../src/runs/install/machine.js';
 import { adaptText, referencesIn, withNodeName } from '../../src/runs/install/settings-text.js';
-import { between, listOf, seeded } from '../properties.js';
+import { between, listOf, seeded } from '../helpers/properties.js';
 
 const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({
   ...{ node: `rabbit@mq${number}`, hostname: `mq${number}`, isSupported: true, data: undefined, claim: undefined },

@@ -4,7 +4,7 @@ import type { Message } from '../../src/amqp/message.js';
 import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { type OriginFacts, originOf, routerOf } from '../../src/operations/move-messages/origins.js';
 import type { QueueFacts } from '../../src/queues/rules/queue-facts.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 const queue = (name: string, next?: string, messageTtl = Number.POSITIVE_INFINITY): [string, QueueFacts] => [
   name,

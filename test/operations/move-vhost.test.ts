@@ -6,7 +6,7 @@ import { parseVhostMoves } from '../../src/cluster/runs/vhost-moves.js';
 import { compareDefinitions } from '../../src/operations/move-vhost/compare.js';
 import { definitionVerdicts } from '../../src/operations/move-vhost/definition-checks.js';
 import type { Definitions } from '../../src/operations/move-vhost/definitions.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 const queue = (name: string, more: object = {}) => ({
   name,

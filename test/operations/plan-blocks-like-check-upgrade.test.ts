@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
 import type { Override } from '../../src/cluster/runs/run-options.js';
 import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.js';
-import { itemsByRequest } from '../items-by-request.js';
+import { itemsByRequest } from '../helpers/items-by-request.js';
 import { answerOf } from './simulation/answers.js';
 import { powerOff } from './simulation/machine.js';
 import { openScene, type Scene } from './simulation/scene.js';

@@ -10,7 +10,7 @@ import { appendScript } from '../../src/runs/backup-files/node-data-scripts.js';
 import type { NodeContext } from '../../src/runs/engine/node-turn.js';
 import { copyCookie } from '../../src/runs/membership/join-steps.js';
 import { createDataCopy } from '../../src/runs/steps/data-copy.js';
-import { describeUnless, noRoot } from '../skipping.js';
+import { describeUnless, noRoot } from '../helpers/skipping.js';
 import { BrokerHome, nobody } from './broker-home.js';
 
 /**

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Unavailable } from '../../src/errors.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { openDamagedLog, openDeadReplica, openLostMajority, others } from './simulation/disasters.js';
 import { broken } from './simulation/incidents.js';
 import { finishKilledRun } from './simulation/killed-at-any-step.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { broken, openIncident, type SimulatedCause } from './simulation/incidents.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { startBroker } from './simulation/machine.js';

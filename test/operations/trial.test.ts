@@ -14,7 +14,7 @@ import {
 import { judgeTrial, type TrialRecord } from '../../src/runs/trial/judge.js';
 import { runTrial } from '../../src/runs/trial/run-trial.js';
 import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.js';
-import { seeded, textOf } from '../properties.js';
+import { seeded, textOf } from '../helpers/properties.js';
 
 describe('texts of a machine', () => {
   it('give back any value', () => {

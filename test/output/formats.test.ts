@@ -8,7 +8,7 @@ import { visibleLines } from '../../src/format/visible.js';
 import { type Data, type DataObject, toData } from '../../src/output/shapes/terms.js';
 import { parseOutput, pidNamer } from '../../src/output/tool-output.js';
 import { type OutputFormat, openWriter } from '../../src/output/writers.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 
 const words = [
   '',

@@ -4,7 +4,7 @@ import { Operator } from '../hosts/operator.js';
 import { outputOf } from '../hosts/states.js';
 import type { Lab } from '../lab/lab.js';
 import { reportToStderr } from '../lab/report.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { Bench, type Outcome } from './bench.js';
 import { checkOutcome, checkThroughLink, type Shown } from './check-outcome.js';
 import {

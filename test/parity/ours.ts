@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import type { Config } from '@oclif/core';
 import type { main as Main } from '../../src/cli/main.js';
+import { program, programArgv } from '../helpers/program.js';
 import { localEnvironment, type Operator } from '../hosts/operator.js';
 import { tryRun } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
-import { program, programArgv } from '../program.js';
 import type { Answer } from './answers.js';
 
 /** A standalone executable cannot run inside this process. */

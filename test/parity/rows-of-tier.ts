@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { currentTier } from '../tiers.js';
+import { currentTier } from '../runner/tiers.js';
 import { formatterOf } from './compare.js';
 import { commandOf } from './recorded.js';
 import type { Row } from './row.js';

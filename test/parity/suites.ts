@@ -4,7 +4,7 @@ import { reportToStderr } from '../lab/report.js';
 import { startLab } from '../lab/shared-labs.js';
 import { takeLab } from '../lab/take-lab.js';
 import { lacksHosts, sharedLabs } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { recorded } from './recorded.js';
 
 export interface Suite {

@@ -5,7 +5,7 @@ import type { Queue } from '../../src/api/queues.js';
 import { convertVhost, policyMismatches } from '../../src/queues/quorum/convert.js';
 import { currentPolicy, noLimit, withDefaults } from '../../src/queues/quorum/policies.js';
 import { convertSettings } from '../../src/queues/quorum/settings.js';
-import { between, seeded } from '../properties.js';
+import { between, seeded } from '../helpers/properties.js';
 
 const convert = (version: string, queues: Queue[], policies: Policy[] = [], drop: string[] = []) =>
   convertVhost({ queues, policies, operatorPolicies: [] }, { version, drop });

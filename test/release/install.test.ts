@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { broker } from '../cli/broker.js';
 import { ended, start } from '../cli/run-tool.js';
 import { run } from '../lab/child-process.js';
+import { runsTier } from '../runner/tiers.js';
 import { cloneOf, committedSources, pack } from '../standalone/built-releases.js';
-import { runsTier } from '../tiers.js';
 
 // npm builds whenever it packs, so these tests work on a copy: other tests run the dist/ of this checkout meanwhile.
 

@@ -7,7 +7,7 @@ import { Interrupted } from '../../src/errors.js';
 import { listAgentKeys } from '../../src/ssh/agent-keys.js';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describeUnless(noSshd, 'an agent', () => {

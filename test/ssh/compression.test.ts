@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { me, noSshd, Scratch } from './sshd.js';
 
 describeUnless(noSshd, 'compression at a real sshd', () => {

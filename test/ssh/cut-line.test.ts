@@ -1,8 +1,8 @@
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
-import { outlastsTest } from '../time-limits.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
+import { outlastsTest } from '../helpers/time-limits.js';
 import { cut, OwnServers, relay } from './own-servers.js';
 
 describeUnless(lacks('ssh-keygen'), 'a connection lost after the exit code', () => {

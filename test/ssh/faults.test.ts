@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
 import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { skipWithout } from '../skipping.js';
+import { skipWithout } from '../helpers/skipping.js';
 import { begin } from './begin.js';
 
 const { privateKey } = generateKeyPairSync('rsa', {

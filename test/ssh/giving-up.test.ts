@@ -12,9 +12,9 @@ import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { openTcp } from '../../src/ssh/route.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
-import { outlastsTest } from '../time-limits.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
+import { outlastsTest } from '../helpers/time-limits.js';
 import { begin } from './begin.js';
 import { eventually, processesWith } from './sshd.js';
 

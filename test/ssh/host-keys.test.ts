@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NotPermitted } from '../../src/errors.js';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { sayHello } from './hello.js';
 import { me, noSshd, Scratch, type Sshd } from './sshd.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
 import { CommandLimits, StartWatchdog } from '../../src/ssh/limits.js';
-import { outlastsTest } from '../time-limits.js';
+import { outlastsTest } from '../helpers/time-limits.js';
 
 const never = () => new Promise<never>(() => {});
 const shortLimits = { note: 20, end: 60 };

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
 import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
 import { localHost } from '../../src/ssh/local.js';
-import { skipWithout } from '../skipping.js';
+import { skipWithout } from '../helpers/skipping.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, processesWith } from './sshd.js';
 

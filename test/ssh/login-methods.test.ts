@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loginMethods } from '../../src/ssh/login.js';
 import { parseOptions } from '../../src/ssh/ssh-config.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { sayHello } from './hello.js';
 import { me, noSshd, Scratch } from './sshd.js';
 

@@ -1,7 +1,7 @@
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
 import { done, OwnServers } from './own-servers.js';
 
 describeUnless(lacks('ssh-keygen'), 'server prompts', () => {

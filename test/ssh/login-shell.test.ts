@@ -8,7 +8,7 @@ import { localHost } from '../../src/ssh/local.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { eventually, me, noSshd, processesWith, Scratch } from './sshd.js';
 
 /** Runs its arguments and prints text before and after, like a wrapper around `docker exec`. */

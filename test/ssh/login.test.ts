@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ConfigError, Unavailable } from '../../src/errors.js';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { sayHello } from './hello.js';
 import { eventually, freePort, me, noSshd, Scratch, type Sshd } from './sshd.js';
 

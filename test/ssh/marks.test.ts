@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { MarkedOutput, markedArgv, newMark } from '../../src/ssh/marks.js';
-import { between, inChunks, seeded } from '../properties.js';
+import { between, inChunks, seeded } from '../helpers/properties.js';
 
 /** Filters these bytes in chunks of these sizes. */
 function read(mark: string, sent: Buffer, sizes: readonly number[]) {

@@ -7,7 +7,7 @@ import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { sshOptions } from '../../src/ssh/openssh-cli.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describeUnless(noSshd, 'ssh_config options for interactive sessions', () => {

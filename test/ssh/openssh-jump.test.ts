@@ -4,7 +4,7 @@ import { Interrupted, Unavailable } from '../../src/errors.js';
 import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 
 describeUnless(noSshd, 'the system’s ssh over jump hosts', () => {

@@ -10,7 +10,7 @@ import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, freePort, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DataError } from '../../src/errors.js';
 import { commandLine, quoteWords } from '../../src/text/quote.js';
-import { seeded } from '../properties.js';
+import { seeded } from '../helpers/properties.js';
 import { awkwardArguments } from './awkward.js';
 
 const shells = ['/bin/sh', '/bin/dash', '/bin/bash', '/bin/zsh', '/bin/ksh', '/usr/bin/fish', '/usr/bin/tcsh'].filter(

@@ -6,7 +6,7 @@ import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.
 import type { Host } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
 import { sudoRelay } from '../../src/ssh/sudo/functions.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { awkwardArguments } from './awkward.js';
 import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
 

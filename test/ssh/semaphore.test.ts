@@ -9,8 +9,8 @@ import type { Host, SshSettings } from '../../src/ssh/host.js';
 import { OpenSshHost } from '../../src/ssh/openssh.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
 import { begin } from './begin.js';
 
 /** Twenty processes start slowly on a busy machine. */

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Interrupted } from '../../src/errors.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
 import { done, OwnServers } from './own-servers.js';
 
 describeUnless(lacks('ssh-keygen'), 'hosts that share an encrypted key', () => {

@@ -8,8 +8,8 @@ import { jumpSettings } from '../../src/ssh/route.js';
 import { expandPath, expandTokens, parseOptions, resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh } from '../../src/ssh/ssh-host.js';
 import { attachTerminal } from '../../src/ssh/terminal.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
 
 /** OpenSSH expands `~` to this directory and ignores $HOME. */
 const home = userInfo().homedir;

@@ -5,7 +5,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { SshSettings } from '../../src/ssh/host.js';
 import { resolveHost } from '../../src/ssh/ssh-config.js';
 import { needsOpenSsh, openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../skipping.js';
+import { describeUnless } from '../helpers/skipping.js';
 import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
 
 describeUnless(noSshd, 'the system’s ssh', () => {

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { lacks } from '../programs.mjs';
+import { lacks } from '../helpers/programs.mjs';
 
 const program = '/usr/sbin/sshd';
 

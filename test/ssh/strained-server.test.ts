@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { TimedOut } from '../../src/errors.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
 import { begin } from './begin.js';
 import { done, OwnServers } from './own-servers.js';
 

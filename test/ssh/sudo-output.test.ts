@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
-import { listOf, seeded, textOf } from '../properties.js';
+import { listOf, seeded, textOf } from '../helpers/properties.js';
 
 const mark = 'rabbitctl-sudo-mark-12-34';
 

@@ -1,8 +1,8 @@
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openHost } from '../../src/ssh/ssh-host.js';
-import { lacks } from '../programs.mjs';
-import { describeUnless } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { describeUnless } from '../helpers/skipping.js';
 import { done, OwnServers } from './own-servers.js';
 import { me, noSshd, Scratch } from './sshd.js';
 

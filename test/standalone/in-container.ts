@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { utf16 } from '../helpers/saved-text.js';
 import { run } from '../lab/child-process.js';
 import type { Lab } from '../lab/lab.js';
-import { utf16 } from '../saved-text.js';
 import type { Releases } from './built-releases.js';
 import { Container } from './container.js';
 

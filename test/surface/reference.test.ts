@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { createCommandTable } from '../../src/cli/command-table.js';
-import { sourceConfig } from '../sources.js';
+import { sourceConfig } from '../helpers/sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';
 import { referencePages } from './reference-text.js';

@@ -3,7 +3,7 @@ import { createCommandTable } from '../../src/cli/command-table.js';
 import type { Argument, Flag } from '../../src/cli/flags/input.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
 import { sections } from '../../src/cli/help/topics.js';
-import { sourceConfig } from '../sources.js';
+import { sourceConfig } from '../helpers/sources.js';
 
 export const table = createCommandTable(await sourceConfig());
 

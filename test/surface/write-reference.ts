@@ -2,7 +2,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createCommandTable } from '../../src/cli/command-table.js';
-import { sourceConfig } from '../sources.js';
+import { sourceConfig } from '../helpers/sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';
 import { referencePages } from './reference-text.js';

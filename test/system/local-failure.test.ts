@@ -4,8 +4,8 @@ import { explainConnectError, explainRequestError } from '../../src/api/transpor
 import { LocalFailure, Unavailable } from '../../src/errors.js';
 import { localFailure, unlessLocalFailure } from '../../src/system/local-failure.js';
 import { broker } from '../cli/broker.js';
+import { program, programArgv } from '../helpers/program.js';
 import { tryRun } from '../lab/child-process.js';
-import { program, programArgv } from '../program.js';
 
 const system = (code: string, syscall = 'connect', address = '192.0.2.1') =>
   Object.assign(new Error(`${syscall} ${code}`), { code, syscall, address });

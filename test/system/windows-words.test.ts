@@ -6,9 +6,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { changedJsonHint, unescapedWords, windowsLine } from '../../src/system/windows-words.js';
 import { commandToWrite } from '../../src/text/advice.js';
-import { lacks } from '../programs.mjs';
-import { seeded } from '../properties.js';
-import { titled } from '../skipping.js';
+import { lacks } from '../helpers/programs.mjs';
+import { seeded } from '../helpers/properties.js';
+import { titled } from '../helpers/skipping.js';
 
 /** Has no `*`, which PowerShell expands on Linux only. */
 const awkward = [

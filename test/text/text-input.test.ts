@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeChunks, decodeText, utf8Chunks } from '../../src/text/text-input.js';
 import { decodeAsciiFormat, decodeLines, decodeLogLines, readText } from '../../src/text/text-lines.js';
-import { between, inChunks, position, seeded, textOf } from '../properties.js';
-import { encodings, savedForms, utf16 } from '../saved-text.js';
+import { between, inChunks, position, seeded, textOf } from '../helpers/properties.js';
+import { encodings, savedForms, utf16 } from '../helpers/saved-text.js';
 
 const source = { name: 'a.txt' };
 const anyText = textOf([...'a "\nö€一ਊ🐇\ufffd'], 30).map((text) => `ab${text}z`);

@@ -13,7 +13,7 @@ import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../l
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 
 /**
  * One suite per apt behaviour: before version 3, apt keeps the file names of a file repository. That older apt also

@@ -4,7 +4,7 @@ import { runningMembers } from '../hosts/states.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { freshCluster, installedOn, putBack, startsOn, type Versions } from './cluster-of-lab.js';
 import { expectDone, pausedIn, runAndAct, runWithFault, touchesOf } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';

@@ -10,7 +10,7 @@ import { packagesOf, presentPackages } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { countMessages, publishAll } from '../traffic/messages-kept.js';
 import { startTraffic } from '../traffic/traffic.js';
 import { expectServed, migrationGapLimit } from './traffic-through.js';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { describeSshd } from '../hosts/sshd-of-hosts.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { freshCluster, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
 import { withTraffic } from './traffic-through.js';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { type MiddleNode, middleNode } from './middle-node.js';
 import { expectDone } from './run-with-fault.js';
 import { UpgradeOperator } from './upgrade-operator.js';

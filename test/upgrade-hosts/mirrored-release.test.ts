@@ -4,7 +4,7 @@ import { describeSshd } from '../hosts/sshd-of-hosts.js';
 import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
 import { publish } from '../lab/repository.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { freshCluster, installedOn } from './cluster-of-lab.js';
 import { stateOf } from './host-state.js';
 import { printShare } from './own-share.js';

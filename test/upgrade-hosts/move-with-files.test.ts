@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Channel, type ConsumeMessage, connect } from 'amqplib';
 import { expect, test } from 'vitest';
 import { quoteWords } from '../../src/text/quote.js';
+import { programArgv } from '../helpers/program.js';
 import { asAdministrator } from '../hosts/as-administrator.js';
 import { localEnvironment, Operator } from '../hosts/operator.js';
 import { outputOf } from '../hosts/states.js';
@@ -16,7 +17,6 @@ import { reportToStderr } from '../lab/report.js';
 import { publish } from '../lab/repository.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { programArgv } from '../program.js';
 
 const page = readFileSync(new URL('../../docs/move-with-files.md', import.meta.url), 'utf8');
 const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, commands = '']) => commands);

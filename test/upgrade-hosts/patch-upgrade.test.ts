@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { declareAndPublish } from '../traffic/declare-again.js';
 import { startTraffic } from '../traffic/traffic.js';
 import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';

@@ -5,7 +5,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { declareAndPublish } from '../traffic/declare-again.js';
 import { countMessages } from '../traffic/messages-kept.js';
 import { expectDone, pausedIn } from './run-with-fault.js';

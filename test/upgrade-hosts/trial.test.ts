@@ -6,7 +6,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { presentPackages, versionIn } from '../lab/packages.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 import { putBack, startsOn } from './cluster-of-lab.js';
 import { hurryTrials, offerLaterRelease, packetsLeaving, planTrial, shellOn, tracesOn } from './trial-node.js';
 

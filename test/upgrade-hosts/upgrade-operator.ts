@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RunEvent } from '../../src/runs/records/event.js';
+import { programArgv } from '../helpers/program.js';
 import { writeConfig } from '../hosts/config-file.js';
 import { localEnvironment } from '../hosts/operator.js';
 import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
-import { programArgv } from '../program.js';
-import { runsTier } from '../tiers.js';
+import { runsTier } from '../runner/tiers.js';
 
 export interface Ran {
   readonly code: number;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Frame, type Line, segment } from '../../src/watch/layout.js';
 import { type Size, screenLines } from '../../src/watch/screen-lines.js';
-import { between, seeded } from '../properties.js';
+import { between, seeded } from '../helpers/properties.js';
 import { queueRecord, record, stateOf } from './records.js';
 import { Grid } from './screen.js';
 

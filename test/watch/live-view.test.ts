@@ -4,7 +4,7 @@ import type { ManagementApi, RequestOptions } from '../../src/api/management-api
 import { Unavailable } from '../../src/errors.js';
 import { LiveView, type LiveViewOptions } from '../../src/watch/live-view.js';
 import type { QueuesRecord } from '../../src/watch/record.js';
-import { between, listOf, seeded } from '../properties.js';
+import { between, listOf, seeded } from '../helpers/properties.js';
 import { QuickClock } from './clusters.js';
 import { nodeRecord, queueRecord, record } from './records.js';
 import { Grid } from './screen.js';

@@ -1,9 +1,9 @@
 import { Pool } from 'undici';
 import { mapSideBySide } from '../../../src/async/side-by-side.js';
+import { programArgv } from '../../helpers/program.js';
 import { asAdministrator } from '../../hosts/as-administrator.js';
 import { declareQueues } from '../../hosts/scale/declare-queues.js';
 import type { LabHost } from '../../lab/lab-host.js';
-import { programArgv } from '../../program.js';
 import { here } from '../measure.js';
 import { sideBySide } from '../side-by-side.js';
 import type { ScaleCase } from './scale-case.js';

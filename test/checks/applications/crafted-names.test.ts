@@ -19,7 +19,7 @@ import type { Outage } from '../../../src/runs/records/outages.js';
 import { script } from '../../../src/ssh/script.js';
 import { clientText } from '../../../src/status/clients.js';
 import { commandLine } from '../../../src/text/advice.js';
-import { seeded, textOf } from '../../properties.js';
+import { seeded, textOf } from '../../helpers/properties.js';
 import { channelError, exception, logged, stamp, wrongType } from './log-lines.js';
 
 const noon = Date.UTC(2026, 10, 25, 12);

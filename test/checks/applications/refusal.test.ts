@@ -6,7 +6,7 @@ import { refusalAdvice } from '../../../src/checks/applications/refusal-advice.j
 import { logExcerpt } from '../../../src/checks/facts/crash-reasons.js';
 import { judgeRefusals } from '../../../src/doctor/refused-clients.js';
 import { script } from '../../../src/ssh/script.js';
-import { seeded, textOf } from '../../properties.js';
+import { seeded, textOf } from '../../helpers/properties.js';
 import { channelError, exception, logged, nodeDown, stamp, wrongType } from './log-lines.js';
 
 const noon = Date.UTC(2026, 10, 25, 12);

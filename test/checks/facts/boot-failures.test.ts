@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reasonInLog } from '../../../src/checks/facts/boot-failures.js';
-import { between, listOf, seeded } from '../../properties.js';
+import { between, listOf, seeded } from '../../helpers/properties.js';
 
 it('reads from a log why a broker does not boot', () => {
   expect(reasonInLog('… {disabled_required_feature_flag,stream_filtering} …')).toMatch(/feature flags/);

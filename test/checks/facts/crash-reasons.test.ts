@@ -7,7 +7,7 @@ import { crashReasons, logExcerpt } from '../../../src/checks/facts/crash-reason
 import { explainFailedBoot } from '../../../src/checks/facts/failed-boot.js';
 import { parseBootTime, slowBootWarning } from '../../../src/machines/broker/boot-time.js';
 import { script } from '../../../src/ssh/script.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 /** The output of a real 4.2.5. The log begins with an unrelated crash of the boot before. */
 const fixture = (name: string) => join(import.meta.dirname, `../../fixtures/crashes/${name}.txt`);

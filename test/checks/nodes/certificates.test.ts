@@ -7,7 +7,7 @@ import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
 import { checkCertificates } from '../../../src/checks/nodes/certificates.js';
 import { Authority } from '../../api/certificates.js';
-import { skipWithout } from '../../skipping.js';
+import { skipWithout } from '../../helpers/skipping.js';
 import { failed, nodeOf, notFound, usualLimits } from '../clusters.js';
 
 beforeEach((context) => skipWithout(context, 'openssl'));

@@ -6,7 +6,7 @@ import type { Member } from '../../../src/cluster/runs/member.js';
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { CheckFailed, type CliError, NotFound } from '../../../src/errors.js';
 import { withTool } from '../../cluster/with-tool.js';
-import { itemsByRequest } from '../../items-by-request.js';
+import { itemsByRequest } from '../../helpers/items-by-request.js';
 
 export const upgradeTo = (target: string, more: Partial<RunOptions> = {}): RunOptions => ({
   ...{ kind: 'upgrade', target, soak: 0, parallelStage: 5, timeouts: {}, packages: 'auto', hold: false },

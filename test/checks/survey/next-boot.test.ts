@@ -6,8 +6,8 @@ import { type MemberSurvey, needsMajority, type Survey } from '../../../src/chec
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
 import type { Member } from '../../../src/cluster/runs/member.js';
 import { permitOf, settingsOf } from '../../../src/versions/config-settings.js';
+import { describeUnless, noRoot } from '../../helpers/skipping.js';
 import { BrokerHome } from '../../operations/broker-home.js';
-import { describeUnless, noRoot } from '../../skipping.js';
 
 describeUnless(noRoot, 'the files of the next boot', () => {
   let machine: BrokerHome;

@@ -4,7 +4,7 @@ import { parseConfig } from '../../../src/config/config-parser.js';
 import { convertRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.js';
 import { resolveSettings } from '../../../src/config/settings.js';
 import { DataError } from '../../../src/errors.js';
-import { between, seeded } from '../../properties.js';
+import { between, seeded } from '../../helpers/properties.js';
 
 const convert = (lines: string) => convertRabbitmqadminConf(`[default]\n${lines}\n`, 'a.conf');
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parseErlang } from '../../../src/format/erlang/parse.js';
 import { printErlang, printErlangLine } from '../../../src/format/erlang/print.js';
 import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/erlang/term.js';
-import { between, seeded, textOf } from '../../properties.js';
+import { between, seeded, textOf } from '../../helpers/properties.js';
 
 const boolean = fc.boolean();
 const number = fc.oneof(

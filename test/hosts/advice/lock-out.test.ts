@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { programArgv } from '../../helpers/program.js';
 import { until } from '../../lab/until.js';
 import { withLab } from '../../lab/with-lab.js';
-import { programArgv } from '../../program.js';
 import { localEnvironment, Operator } from '../operator.js';
 import { Watched } from '../processes.js';
 import { adviceFollower, health } from './follow.js';

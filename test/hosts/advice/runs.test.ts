@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { programArgv } from '../../helpers/program.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import { presentPackages } from '../../lab/packages.js';
 import { publish } from '../../lab/repository.js';
 import { until } from '../../lab/until.js';
 import { withLab } from '../../lab/with-lab.js';
-import { programArgv } from '../../program.js';
 import { asAdministrator } from '../as-administrator.js';
 import { clientsOf } from '../health-clients.js';
 import { reportVersion } from '../health-faults.js';

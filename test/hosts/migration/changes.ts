@@ -4,7 +4,7 @@ import { closePort, openPorts } from '../../lab/firewall.js';
 import type { Lab } from '../../lab/lab.js';
 import { reportToStderr } from '../../lab/report.js';
 import { until } from '../../lab/until.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { Operator } from '../operator.js';
 import { bodies, numbers, Scene } from './scene.js';
 import { Traffic } from './traffic.js';

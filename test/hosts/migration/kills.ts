@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { QueueStatus } from '../../../src/runs/progress/status-text.js';
 import { until } from '../../lab/until.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import type { Scene } from './scene.js';
 
 /** The queue whose messages no client touches. */

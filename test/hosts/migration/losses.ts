@@ -4,7 +4,7 @@ import { temporaryName } from '../../../src/operations/migrate-queues/plan/recor
 import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { until } from '../../lab/until.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
 
 /** Describes the sweeps in which a queue would drop messages, or has lost some. The plugins must be enabled. */

@@ -4,7 +4,7 @@ import { localUri } from '../../../src/operations/migrate-queues/move.js';
 import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { until } from '../../lab/until.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
 
 const sweep = test.runIf(runsTier('all'));

@@ -5,7 +5,7 @@ import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { reportToStderr } from '../../lab/report.js';
 import { until } from '../../lab/until.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { backlog, killEverywhere, messagesByStatus } from './kills.js';
 import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
 import { Traffic } from './traffic.js';

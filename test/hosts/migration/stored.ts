@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Lab } from '../../lab/lab.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { bodies, numbers, Scene } from './scene.js';
 
 /** Describes the tests that put a cluster into a state that rabbitctl 0.1.0 left, and end that migration. */

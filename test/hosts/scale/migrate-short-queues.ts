@@ -1,7 +1,7 @@
 import { mapSideBySide } from '../../../src/async/side-by-side.js';
+import { programArgv } from '../../helpers/program.js';
 import { tryRun } from '../../lab/child-process.js';
 import type { LabHost } from '../../lab/lab-host.js';
-import { programArgv } from '../../program.js';
 import { asAdministrator } from '../as-administrator.js';
 import { declareQueues } from './declare-queues.js';
 import type { Meter } from './meter.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { script } from '../../../src/ssh/script.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-cookie-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { containerOf } from '../../../src/machines/containers/engines.js';
 import { localHost } from '../../../src/ssh/local.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 const machine = localHost();
 const read = (line: string) => {

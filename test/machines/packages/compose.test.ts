@@ -16,7 +16,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { fillTemplate } from '../../../src/machines/packages/command.js';
 import { versionInTag } from '../../../src/machines/packages/image-tag.js';
 import { script } from '../../../src/ssh/script.js';
-import { seeded, textOf } from '../../properties.js';
+import { seeded, textOf } from '../../helpers/properties.js';
 
 function project() {
   const directory = mkdtempSync(join(tmpdir(), 'compose-'));

@@ -12,7 +12,7 @@ import { CopyOutput } from '../../../src/runs/backup-files/run-copy.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import type { ExecOptions } from '../../../src/ssh/host.js';
 import { localHost } from '../../../src/ssh/local.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 const node = 'rabbit@mq1';
 const content = Buffer.alloc(25e6, 'message');

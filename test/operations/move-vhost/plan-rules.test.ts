@@ -11,7 +11,7 @@ import type { MoveRecord } from '../../../src/operations/move-vhost/record.js';
 import { targetVerdicts } from '../../../src/operations/move-vhost/target-checks.js';
 import { reachedQueues } from '../../../src/queues/rules/routes.js';
 import { hostsEntering } from '../../../src/runs/vhosts/link-uris.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 const side = (more: object) =>
   ({

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { StateName } from '../../../src/cluster/runs/state-name.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { killedAtAnyStep } from '../simulation/killed-at-any-step.js';
 import { crash, powerOff, powerOn } from '../simulation/machine.js';
 import { machineOf } from '../simulation/restart-work.js';

@@ -2,7 +2,7 @@ import { ApiUnavailable } from '../../../src/api/errors.js';
 import type { ManagementApi, RequestOptions } from '../../../src/api/management-api.js';
 import { explainRefusal } from '../../../src/api/status-errors.js';
 import { TimedOut } from '../../../src/errors.js';
-import { itemsByRequest } from '../../items-by-request.js';
+import { itemsByRequest } from '../../helpers/items-by-request.js';
 import { answerOf } from './answers.js';
 import type { Life } from './life.js';
 import { type SimulatedNode, serves, type World } from './world.js';

@@ -8,7 +8,7 @@ import { migrationOptions } from '../../../src/operations/upgrade-via/part-optio
 import { upgradeViaSpec } from '../../../src/operations/upgrade-via/spec.js';
 import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { runsTier } from '../../tiers.js';
+import { runsTier } from '../../runner/tiers.js';
 import { isRelaxed, machineOf } from '../simulation/restart-work.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
 import { killWayAtAnyStep } from './kills.js';

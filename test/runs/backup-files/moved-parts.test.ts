@@ -11,7 +11,7 @@ import { readData } from '../../../src/runs/backup-files/verify.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { tarCommand } from '../../../src/runs/rolling/backup-step.js';
 import { script } from '../../../src/ssh/script.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 const node = 'rabbit@mq1';
 const own = `base/${node}`;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { omittedFilesOf } from '../../../src/runs/backup-files/omitted-files.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 const forms = [
   'ssl_options.keyfile = PATH',

@@ -15,7 +15,7 @@ import {
   verifyDataArchive,
   verifyDefinitionsText,
 } from '../../../src/runs/backup-files/verify.js';
-import { between, seeded } from '../../properties.js';
+import { between, seeded } from '../../helpers/properties.js';
 
 let place = '';
 const archive = () => join(place, 'data.tar.gz');

@@ -5,7 +5,7 @@ import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { waitUntil } from '../../../src/runs/engine/wait-until.js';
 import { awaitPositions, LagTracker } from '../../../src/runs/rolling/await-positions.js';
 import { compareReplicas } from '../../../src/runs/rolling/replica-lag.js';
-import { seeded } from '../../properties.js';
+import { seeded } from '../../helpers/properties.js';
 
 type Position = number | 'unknown';
 

@@ -6,8 +6,8 @@ import type { Override } from '../../../src/cluster/runs/run-options.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { Stopwatch } from '../../../src/runs/engine/open-engine.js';
 import { createDataCopy } from '../../../src/runs/steps/data-copy.js';
+import { describeUnless, noRoot } from '../../helpers/skipping.js';
 import { BrokerHome } from '../../operations/broker-home.js';
-import { describeUnless, noRoot } from '../../skipping.js';
 
 /** 1000 kB of data on a disk that reports the given free space. */
 async function keep(free: number, limit: number, overrides: readonly Override[] = []): Promise<boolean> {

@@ -11,8 +11,8 @@ import {
   restoreData,
   restoreDataLines,
 } from '../../../src/runs/steps/data-copy.js';
+import { describeUnless, noRoot } from '../../helpers/skipping.js';
 import { BrokerHome, nobody } from '../../operations/broker-home.js';
-import { describeUnless, noRoot } from '../../skipping.js';
 
 const name = 'rabbit@mq1';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { RunKind } from '../../../src/cluster/runs/run-kind.js';
-import { position, seeded } from '../../properties.js';
+import { position, seeded } from '../../helpers/properties.js';
 import { type ClusterKind, clusters } from './clusters.js';
 import type { Fault } from './faults.js';
 import * as nodes from './node-operations.js';

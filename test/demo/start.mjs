@@ -1,7 +1,7 @@
 // npm run demo [-- [SUITE] [--keep]]: shows the main job on three real brokers. Works in a fresh clone.
-import { command } from '../release/child.mjs';
-import { prepare, root } from './prepare.mjs';
-import { brokerSource, whatToInstall } from './programs.mjs';
+import { command } from '../../release/child.mjs';
+import { brokerSource, whatToInstall } from '../helpers/programs.mjs';
+import { prepare, root } from '../runner/prepare.mjs';
 
 if (brokerSource() === undefined) {
   process.stderr.write(whatToInstall());

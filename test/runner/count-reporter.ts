@@ -1,5 +1,5 @@
 import type { Reporter, TestCase, TestModule, TestRunEndReason } from 'vitest/node';
-import { labUnavailable } from './lab/debian-packages.js';
+import { labUnavailable } from '../lab/debian-packages.js';
 import { budgets, currentTier, runsTier } from './tiers.js';
 
 /**
@@ -83,7 +83,7 @@ function realNodesLine(modules: readonly TestModule[]): string {
   return `${demo.ok() ? 'three brokers ran the demo' : 'the demo failed'}${why}`;
 }
 
-/** For a whole tier, `.ci/run` or `test/run.mjs` gives the start time, in seconds since 1970. */
+/** For a whole tier, `.ci/run` or `test/runner/run.mjs` gives the start time, in seconds since 1970. */
 function wallTimeLine(): string {
   const started = process.env.RABBITCTL_TESTS_STARTED;
   const minutes = (started ? Date.now() / 1000 - Number(started) : process.uptime()) / 60;

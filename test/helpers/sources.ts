@@ -1,10 +1,10 @@
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Config } from '@oclif/core';
-import { describeProgram } from '../release/manifest.js';
-import { loadConfig } from '../src/cli/oclif-config.js';
+import { describeProgram } from '../../release/manifest.js';
+import { loadConfig } from '../../src/cli/oclif-config.js';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 const importCommand = (id: string) => import(`${root}/src/commands/${id.replaceAll(':', '/')}.ts`);
 
 let config: Promise<Config> | undefined;

@@ -1,17 +1,17 @@
-// npm test: runs one tier of test/tiers.ts, or the tests named on the command line. Works in a fresh clone.
+// npm test: runs one tier of test/runner/tiers.ts, or the tests named on the command line. Works in a fresh clone.
 // The last line is `N passed, M failed`.
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { brokerSource, whatToInstall } from '../helpers/programs.mjs';
 import { batchScheduling } from './batch-scheduling.mjs';
 import { prepare, root } from './prepare.mjs';
-import { brokerSource, whatToInstall } from './programs.mjs';
 
 // Only a whole tier has a time budget to report.
 if (process.argv.length === 2) process.env.RABBITCTL_TESTS_STARTED ??= String(Date.now() / 1000);
 if (brokerSource() === undefined) process.stderr.write(whatToInstall());
-// `test/sweeps.ts` builds and asks once for all its files.
+// `test/runner/sweeps.ts` builds and asks once for all its files.
 if (!process.env.RABBITCTL_IS_BUILT) {
   await prepare();
   const { tsImport } = await import('tsx/esm/api');

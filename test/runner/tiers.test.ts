@@ -1,13 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
-import { neededLabs } from './lab/needed-labs.js';
+import { neededLabs } from '../lab/needed-labs.js';
 import { allSweeps, selectSweeps } from './sweep-files.js';
 import { currentTier, quickFiles, slowUnitFiles, sweepFiles, tierOf } from './tiers.js';
 
 afterEach(() => vi.unstubAllEnvs());
 
 test('every entry of a tier names a file', () => {
-  const files = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' });
+  const files = readdirSync('test', { recursive: true, encoding: 'utf8' });
   expect(
     [...quickFiles, ...slowUnitFiles, ...sweepFiles].filter((start) => !files.some((file) => file.startsWith(start))),
   ).toEqual([]);

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { defineConfig } from 'vitest/config';
+import { timeLimits } from '../helpers/time-limits.js';
 import { slowUnitFiles } from './tiers.js';
-import { timeLimits } from './time-limits.js';
 
 /** These folders test hosts, the scripts for nodes, the release or the repository. */
 const linuxFolders = /^(bench|demo|hosts|lab|machines|man|parity|release|ssh|standalone|surface|upgrade-hosts)\//;
@@ -16,7 +16,7 @@ const posixFiles = [
   'commands/backup.test.ts',
   'config/saved-text.test.ts',
   'runs/options/operation-flags.test.ts',
-  'tiers.test.ts',
+  'runner/tiers.test.ts',
 ];
 
 /** These cover Windows on purpose. */
@@ -49,7 +49,7 @@ export default defineConfig({
   ],
   test: {
     include: portable.map((file) => `test/${file}`),
-    setupFiles: ['test/without-colour-settings.ts'],
+    setupFiles: ['test/runner/without-colour-settings.ts'],
     ...timeLimits,
   },
 });

@@ -30,8 +30,8 @@ export const slowUnitFiles = [
   'operations/upgrade-via/way.test.ts',
   'release/chunks.test.ts',
   'release/install.test.ts',
+  'runner/test-journal.test.ts',
   'surface/shellcheck.test.ts',
-  'test-journal.test.ts',
 ];
 
 /** Host test files that only the sweeps run. */

@@ -6,7 +6,7 @@ export function allSweeps(): readonly string[] {
   const doesMore = (file: string) =>
     /\b(runsTier\(|describeRows\(|new UpgradeOperator\(|env\.RABBITCTL_SCHEDULES)/.test(readFileSync(file, 'utf8'));
   return readdirSync('test', { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.test.ts') && file !== 'tiers.test.ts')
+    .filter((file) => file.endsWith('.test.ts') && file !== 'runner/tiers.test.ts')
     .map((file) => `test/${file}`)
     .filter((file) => tierOf(file) === 'all' || doesMore(file))
     .toSorted();

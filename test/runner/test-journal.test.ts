@@ -11,7 +11,7 @@ const files = {
   'bad-hook.test.js': "afterAll(() => { throw new Error('no cleanup'); }); test('one', () => {});",
   'stray-error.test.js':
     "test('one', async () => { Promise.reject(new Error('stray')); await new Promise((done) => setTimeout(done, 50)); });",
-  'vitest.config.js': `import { JournalReporter } from ${JSON.stringify(resolve('test/test-journal.ts'))};
+  'vitest.config.js': `import { JournalReporter } from ${JSON.stringify(resolve('test/runner/test-journal.ts'))};
 export default { test: { globals: true, reporters: [new JournalReporter(process.env.JOURNAL)] } };`,
 };
 

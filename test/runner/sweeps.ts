@@ -60,7 +60,7 @@ async function runFile(file: string): Promise<'passed' | 'failed' | 'skipped' | 
   const logFile = join(logs, `${file.replaceAll('/', '_')}.log`);
   const log = openSync(logFile, 'w');
   const settings = { RABBITCTL_TIER: 'all', RABBITCTL_TEST_JOURNAL: journal, RABBITCTL_IS_BUILT: '1' };
-  const child = spawn(process.execPath, ['test/run.mjs', file], {
+  const child = spawn(process.execPath, ['test/runner/run.mjs', file], {
     env: { ...process.env, ...settings, RABBITCTL_SCHEDULES: '8' },
     stdio: ['ignore', log, log],
   });

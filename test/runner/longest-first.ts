@@ -12,7 +12,7 @@ export default class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const others = await super.sort(files);
     const place = ({ moduleId }: TestSpecification): number => {
-      const at = longest.findIndex((start) => relative(import.meta.dirname, moduleId).startsWith(start));
+      const at = longest.findIndex((start) => relative('test', moduleId).startsWith(start));
       return at === -1 ? longest.length : at;
     };
     const turn = ({ project }: TestSpecification): number => projectsInOrder().indexOf(project.name);

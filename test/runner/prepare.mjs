@@ -1,10 +1,10 @@
 // Prepares `npm test` and `npm run demo`.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { command } from '../release/child.mjs';
+import { command } from '../../release/child.mjs';
 
-export const root = dirname(dirname(fileURLToPath(import.meta.url)));
+export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 
 /** Installs the locked npm packages if needed, and builds. */
 export async function prepare() {

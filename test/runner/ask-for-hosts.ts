@@ -1,5 +1,5 @@
-import { askForHosts } from './lab/consent.js';
-import { labPackages, labUnavailable } from './lab/debian-packages.js';
+import { askForHosts } from '../lab/consent.js';
+import { labPackages, labUnavailable } from '../lab/debian-packages.js';
 import { runsTier } from './tiers.js';
 
 /** Asks for all that the tier `quick` installs. Throws if a higher tier was asked for, and would lose its hosts. */
