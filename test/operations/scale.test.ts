@@ -50,6 +50,7 @@ async function run(version: string, count: number, options: Partial<AnyOptions>)
 describe.each(['3.10.8-1', '4.0.5-1'])('on %s', (version) => {
   it.each(Object.entries(runs))('%s costs about the same for ten times the queues', async (_, options) => {
     const [small, large] = [await run(version, 4, options), await run(version, 40, options)];
+    expect(Math.min(small.lists, small.requests, small.tools)).toBeGreaterThan(0);
     expect(large.lists).toBeLessThanOrEqual(small.lists + 3);
     expect(large.requests).toBeLessThanOrEqual(small.requests + 30);
     // One start for each ten seconds of work.
