@@ -17,7 +17,10 @@ export interface CommandSpec {
 
   // Help.
   readonly summary: string;
+  /** What it does to clients and data, whether that can be undone, and how to look first. Operations and risky commands have one. */
+  readonly description?: string | undefined;
   readonly section: Section;
+  /** Command lines. One that begins with `# ` is the caption of the next. */
   readonly examples: readonly string[];
   readonly needs: Needs;
   /** Its page in docs/. Without one, help links to RabbitMQ's guide for the section. */

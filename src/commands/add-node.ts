@@ -1,6 +1,13 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { customCommandFlags, nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
+import {
+  customCommandFlags,
+  nodeArguments,
+  overrideFlags,
+  runFlags,
+  syncCookie,
+  timeoutFlag,
+} from '../cli/flags/operations.js';
 import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { addNodeSpec } from '../operations/add-node/spec.js';
@@ -11,6 +18,8 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Adds a node to the cluster: checks, resets and joins it, then verifies that all members see it';
+  static override description =
+    'Resets the new node, which deletes its own data, and joins it to the cluster. The run blocks if that node has queues. Clients of the cluster stay connected. `remove-node` takes the node out again. `plan` runs the checks and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -32,6 +41,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
     ),
     ...runFlags,
     ...customCommandFlags,
+    ...timeoutFlag(addNodeSpec),
     ...overrideFlags(addNodeSpec),
   };
   static override stopsGracefully = true;
@@ -39,9 +49,13 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check that mq4 can join',
     'rabbitctl -C prod add-node plan rabbit@mq4',
+    "# Join it, and replace its Erlang cookie with the cluster's",
     'rabbitctl -C prod add-node rabbit@mq4 --sync-cookie',
+    '# Install RabbitMQ on a bare machine, and join it',
     'rabbitctl -C prod add-node mq4 --install',
+    '# Join mq2 to the cluster of mq1, without a config file',
     'rabbitctl -n rabbit@mq1 add-node rabbit@mq2',
   ];
 

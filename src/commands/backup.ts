@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { backupArguments, overrideFlags, restartNodeFlags } from '../cli/flags/operations.js';
+import { backupArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runBackup } from '../operations/backup/entry.js';
@@ -15,6 +15,8 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Backs up definitions and configuration to a local directory; --cold includes the data directories';
+  static override description =
+    'Without --cold, this only reads from the cluster, and saves no messages. With --cold, it restarts the nodes one at a time to copy their data, which disconnects the clients of each node in turn and drops the transient messages of its classic queues. The backup holds password hashes, so protect it. `plan` lists what would be copied.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -27,6 +29,7 @@ export default class Backup extends BaseCommand<typeof Backup> {
     cold: rabbitctlOnly(flag('include the data directories: stop, copy and start one node at a time')),
     'with-secrets': rabbitctlOnly(flag('include private keys and the Erlang cookie')),
     ...coldBackupFlags,
+    ...timeoutFlag(backupSpec),
     ...overrideFlags(backupSpec),
   };
   static override stopsGracefully = true;
@@ -34,8 +37,11 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Save the definitions and the configuration files',
     'rabbitctl -C prod backup /backups/prod-monday',
+    '# Check whether the nodes can be stopped one at a time',
     'rabbitctl -C prod backup plan /backups/prod-monday --cold',
+    '# Also save the messages, without a question',
     'rabbitctl -C prod backup /backups/prod-monday --cold --yes',
   ];
 

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, oneOf, optionalVhost, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.js';
-import { overrideFlags, runFlags } from '../cli/flags/operations.js';
+import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { settingFlags } from '../cli/flags/settings.js';
 import { pattern } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
@@ -14,6 +14,8 @@ import { queueArguments } from '../versions/refusals/accepted-keys.js';
 export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Gives a queue other arguments or another type, and keeps its name, bindings and messages';
+  static override description =
+    'All clients of the virtual host are disconnected, and cannot connect while the messages move. Exclusive and auto-delete queues are lost. Afterwards RabbitMQ refuses clients that still declare the old arguments. To undo the change, change the queue back. `plan` estimates the downtime and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -30,6 +32,7 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
     'queue-type': rabbitctlOnly(withDefault(oneOf('new type', ['classic', 'quorum'], 'classic'), undefined)),
     pattern: rabbitctlOnly({ ...pattern, description: 'change all queues whose names match this regular expression' }),
     ...runFlags,
+    ...timeoutFlag(changeQueueSpec),
     ...overrideFlags(changeQueueSpec),
   };
   static override stopsGracefully = true;
@@ -37,8 +40,11 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   static override timeout = 60;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Add a length limit, and remove the TTL',
     'rabbitctl change-queue orders -p shop --set x-max-length=50000 --unset x-message-ttl',
+    '# Turn a quorum queue into a classic queue',
     'rabbitctl change-queue delay_300000 -p shop --queue-type classic',
+    '# See what a change of several queues would do',
     "rabbitctl change-queue plan --pattern '^mail\\.' -p shop --set x-dead-letter-exchange=dead",
   ];
 

@@ -6,6 +6,8 @@ export default class ChangeClusterNodeType extends NodeToolCommand<typeof Change
   static override readonly section = 'cluster_management';
   static override summary =
     'After stop_app: resets the node, which deletes its messages, and rejoins it as a disc or RAM node';
+  static override description =
+    'The messages that only this node stores cannot be brought back. `list_queues name pid messages` shows the node of each queue.';
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
   static override risky = true;

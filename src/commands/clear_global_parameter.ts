@@ -8,6 +8,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobalParameter> {
   static override readonly section = 'parameters';
   static override summary = 'Removes a global runtime parameter';
+  static override description =
+    'Plugins that read the parameter lose that setting at once. To undo this, set it again with `set_global_parameter`; `list_global_parameters` shows its present value.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;

@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperatorPolicy> {
   static override readonly section = 'policies';
   static override summary = 'Removes an operator policy';
+  static override description =
+    'Its limits end at once on all queues that it matched, and another operator policy may take its place. --dry-run names those queues. To undo this, set it again with `set_operator_policy`; `list_operator_policies` shows its definition.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

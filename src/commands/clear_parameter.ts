@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   static override readonly section = 'parameters';
   static override summary = 'Removes a runtime parameter of a virtual host';
+  static override description =
+    'If the parameter is a shovel or a federation upstream, its messages stop flowing, and a federation link can delete its upstream queue with the waiting messages. To set it again, you need its value, which `list_parameters` shows.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;

@@ -8,6 +8,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   static override readonly section = 'user_management';
   static override summary = 'Removes the password of a user, which disables password login';
+  static override description =
+    'Clients of this user stay connected, but cannot log in with a password again. `change_password` sets a new one. `list_connections user` shows who is connected.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

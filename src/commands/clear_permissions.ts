@@ -9,6 +9,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class ClearPermissions extends BaseCommand<typeof ClearPermissions> {
   static override readonly section = 'access_control';
   static override summary = 'Revokes the permissions of a user in a virtual host';
+  static override description =
+    'The user can no longer connect to the virtual host, and its connected clients start to be refused. To undo this, use `set_permissions`; `list_user_permissions` shows the present patterns.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearPolicy extends BaseCommand<typeof ClearPolicy> {
   static override readonly section = 'policies';
   static override summary = 'Removes a policy';
+  static override description =
+    'Its queues and exchanges lose its settings at once, such as a dead letter exchange, mirroring or federation, and another policy may take its place. --dry-run names them. `set_policy` sets the policy again, but brings back no dropped message; `list_policies` shows its definition.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;

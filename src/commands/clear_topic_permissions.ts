@@ -9,6 +9,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopicPermissions> {
   static override readonly section = 'access_control';
   static override summary = 'Revokes the topic permissions of a user in a virtual host, for one or all exchanges';
+  static override description =
+    'Without topic permissions, the user may use every routing key of the exchange, so this widens its access. To undo this, use `set_topic_permissions`; `list_user_topic_permissions` shows the present patterns.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

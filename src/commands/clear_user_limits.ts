@@ -10,6 +10,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {
   static override readonly section = 'user_management';
   static override summary = 'Removes one or all limits of a user';
+  static override description =
+    'The user can then open any number of connections or channels. Clients stay connected. To undo this, use `set_user_limits`; `list_user_limits` shows the present values.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimits> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Removes all limits of a virtual host';
+  static override description =
+    'This also opens a virtual host that `move-vhost` or `migrate-queues finish` has closed with max-connections 0. To undo this, use `set_vhost_limits`; `list_vhost_limits` shows the present values.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;

@@ -10,6 +10,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class CloseAllConnections extends BaseCommand<typeof CloseAllConnections> {
   static override readonly section = 'operations';
   static override summary = 'Closes all client connections to a virtual host or a node';
+  static override description =
+    "The clients' unacknowledged messages are delivered again, and their exclusive and auto-delete queues are lost. Clients may reconnect at once. `list_connections` shows who is connected.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class CloseAllUserConnections extends BaseCommand<typeof CloseAllUserConnections> {
   static override readonly section = 'operations';
   static override summary = 'Closes all connections of a user';
+  static override description =
+    "The clients' unacknowledged messages are delivered again, and their exclusive and auto-delete queues are lost. Clients may reconnect at once. `list_connections user` shows who is connected.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

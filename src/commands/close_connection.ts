@@ -9,6 +9,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class CloseConnection extends BaseCommand<typeof CloseConnection> {
   static override readonly section = 'operations';
   static override summary = 'Closes a client connection by pid or name';
+  static override description =
+    "The client's unacknowledged messages are delivered again, and its exclusive queues are lost. The client may reconnect at once. `list_connections name user` shows the connections.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -1,7 +1,14 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, rabbitctlOnly, versionOption } from '../cli/flags/input.js';
-import { clusterArguments, customCommandFlags, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
+import {
+  clusterArguments,
+  customCommandFlags,
+  overrideFlags,
+  runFlags,
+  syncCookie,
+  timeoutFlag,
+} from '../cli/flags/operations.js';
 import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
@@ -13,6 +20,8 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Creates a cluster: checks the nodes, joins each to the first, and verifies that they see each other';
+  static override description =
+    'Resets every node but the first, which deletes their own data, and joins them to the first. The run blocks if one of them has queues, and changes no node if a check fails. `remove-node` takes a node out again. `plan` runs the checks and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -44,6 +53,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
     'guest-password-file': rabbitctlOnly(option("local file with guest's new password; prompts if omitted")),
     ...runFlags,
     ...customCommandFlags,
+    ...timeoutFlag(createClusterSpec),
     ...overrideFlags(createClusterSpec),
   };
   static override stopsGracefully = true;
@@ -51,9 +61,13 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check that three running nodes can form a cluster',
     'rabbitctl -C prod create-cluster plan rabbit@mq1 rabbit@mq2 rabbit@mq3',
+    '# Join them with the Erlang cookie of mq1, and name the cluster',
     'rabbitctl -C prod create-cluster mq1 mq2 mq3 --sync-cookie --name prod',
+    '# Install RabbitMQ on bare machines first',
     'rabbitctl -C prod create-cluster mq1 mq2 mq3 --install',
+    '# Also import definitions, add an administrator and delete guest',
     'rabbitctl -C prod create-cluster mq1 mq2 mq3 --definitions prod.json --admin ops --guest delete',
   ];
 

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { oneOf, option, vhost, withDefault } from '../cli/flags/input.js';
-import { overrideFlags, shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
+import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
 import { httpTo } from '../cli/support/access.js';
@@ -14,6 +14,8 @@ import { operation, withArguments } from '../runs/runner/dispatch.js';
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Declares queues spread over the nodes, and an exchange that divides messages among them';
+  static override description =
+    'Clients stay connected, and no message is moved or deleted. If you add shards to an existing sharded queue, some routing keys go to another shard, so their new messages can overtake older ones. The number of shards cannot be lowered again. `plan` shows the node of each shard and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -33,14 +35,17 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
       undefined,
     ),
     ...ifNotExists(),
-    ...shardedQueueFlags,
+    ...runFlags,
+    ...timeoutFlag(declareShardedQueueSpec),
     ...overrideFlags(declareShardedQueueSpec),
   };
   static override stopsGracefully = true;
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# See where three shards would be placed',
     'rabbitctl declare-sharded-queue plan orders --shards 3',
+    '# Declare six shards, and choose the shard by a header',
     'rabbitctl declare-sharded-queue orders -p shop --shards 6 --hash-header customer',
   ];
 

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, vhost } from '../cli/flags/input.js';
-import { overrideFlags, shardedQueueArguments, shardedQueueFlags } from '../cli/flags/operations.js';
+import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -12,6 +12,8 @@ import { operation, withArguments } from '../runs/runner/dispatch.js';
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Deletes a sharded queue after its consumers have emptied it';
+  static override description =
+    'Deletes the exchange, so stop the publishers first. The run then waits until the consumers have emptied the shards, and deletes them. Until the run has ended, `abort` declares all of it again. `plan` checks whether messages would be lost, and changes nothing.';
   static override needs: Needs = { via: 'cluster', tag: 'administrator', lines: [httpTo('one node', 'administrator')] };
   static override risky = true;
   static override guide = 'docs/shovels-and-shards.md';
@@ -19,14 +21,17 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   static override flags = {
     vhost,
     ...ifExists('queue'),
-    ...shardedQueueFlags,
+    ...runFlags,
+    ...timeoutFlag(deleteShardedQueueSpec),
     ...overrideFlags(deleteShardedQueueSpec),
   };
   static override stopsGracefully = true;
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check whether the deletion would lose messages',
     'rabbitctl delete-sharded-queue plan orders',
+    '# Delete the exchange, and then the empty shards',
     'rabbitctl delete-sharded-queue orders -p shop',
   ];
 

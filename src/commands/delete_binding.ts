@@ -27,6 +27,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Deletes a binding, or all bindings whose routing keys match a pattern';
+  static override description =
+    'Messages that only this binding routed are dropped from then on, or go to the alternate exchange. Queues keep the messages that they have. --dry-run lists what would be deleted, and `declare_binding` adds a binding again.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override risky = true;
   static override dryRunAnswersOk = true;

@@ -14,6 +14,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Deletes an exchange with its bindings, or all exchanges that match a pattern';
+  static override description =
+    'Clients that still publish to it get an error that closes their channel, and messages that are dead-lettered to it can be lost. Queues keep their messages. To undo this, declare the exchange and each binding again; `list_bindings` shows them. --dry-run lists what would be deleted.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override risky = true;
   static override dryRunAnswersOk = true;

@@ -10,6 +10,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
   static override readonly section = 'replication';
   static override summary = 'Removes the member of a quorum queue from a node';
+  static override description =
+    "The node's copy of the queue is deleted, so the queue may tolerate fewer node failures. Clients stay connected. `add_member` adds a new copy, and `quorum_status` shows the present members.";
   static override readonly tool = 'rabbitmq-queues';
   static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true };
   static override hasData = false;

@@ -20,6 +20,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override readonly section = 'queues';
   static override summary = 'Deletes a queue with its messages, or all queues that match a pattern';
+  static override description =
+    "The messages cannot be brought back. Consumers are cancelled, and the queue's bindings are deleted. --if-empty counts only ready messages: it does not protect unacknowledged ones. `describe-queue` shows the messages and consumers, and --pattern with --dry-run lists the matches.";
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
   static override needs: Needs = { via: 'http', tag: 'management' };

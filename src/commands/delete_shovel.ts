@@ -12,6 +12,8 @@ import { noOutput, nothing, type Result } from '../format/result.js';
 export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly section = 'plugin';
   static override summary = 'Deletes a dynamic shovel';
+  static override description =
+    "The shovel's messages stop flowing, and wait in its source queue. To undo this, declare the shovel again; `list_parameters` shows its settings, and `shovel_status` its state.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_shovel' };
   static override hasData = false;

@@ -5,6 +5,8 @@ import { ifExists } from '../cli/flags/scripts.js';
 export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSuperStream> {
   static override readonly section = 'plugin';
   static override summary = 'Deletes a super stream and its partitions';
+  static override description =
+    'The messages and stored offsets of all partitions cannot be brought back. `list_queues name messages` shows the partitions, and `list_stream_consumers` who reads them.';
   static override readonly tool = 'rabbitmq-streams';
   static override needs: Needs = { via: 'node-tool', plugin: 'rabbitmq_stream' };
   static override hasData = false;

@@ -9,6 +9,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
   static override readonly section = 'user_management';
   static override summary = 'Removes a user from the internal database';
+  static override description =
+    "The user's connections are closed, and its permissions are deleted. To undo this, add the user again with its password, tags and permissions. `list_connections user` shows who is connected, and `list_user_permissions` what the user may do.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

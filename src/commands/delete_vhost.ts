@@ -18,6 +18,8 @@ import { commandToType } from '../text/advice.js';
 export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Deletes a virtual host with everything in it, or all that match a pattern';
+  static override description =
+    'All its clients are disconnected, and its messages cannot be brought back. `list_queues -p VHOST` shows what it holds, and `export_definitions` saves its definitions. --pattern with --dry-run lists the matches.';
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
   static override needs: Needs = { via: 'http', tag: 'administrator' };

@@ -9,6 +9,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class DisableVhostDeletionProtection extends BaseCommand<typeof DisableVhostDeletionProtection> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Removes deletion protection from a virtual host';
+  static override description =
+    'Clients notice nothing, but `delete_vhost` can then delete the virtual host. `enable_vhost_deletion_protection` protects it again. `list_queues -p VHOST` shows what it holds.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

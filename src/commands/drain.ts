@@ -3,6 +3,8 @@ import { NodeToolCommand } from '../cli/base-command.js';
 export default class Drain extends NodeToolCommand<typeof Drain> {
   static override readonly section = 'upgrade';
   static override summary = 'Puts the node in maintenance mode: closes listeners and connections, moves leaders away';
+  static override description =
+    "The node's clients are disconnected, and its queue leaders move to other nodes. `revive` ends the maintenance. `drain-node plan NODE` checks first that the cluster can spare the node.";
   static override readonly tool = 'rabbitmq-upgrade';
   static override hasData = false;
   static override readonly target = 'node';

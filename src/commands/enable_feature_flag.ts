@@ -10,6 +10,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureFlag> {
   static override readonly section = 'feature_flags';
   static override summary = 'Enables a feature flag, or all stable ones; this cannot be undone';
+  static override description =
+    'A feature flag cannot be disabled again, and nodes of a version without it can no longer join the cluster. Enabling khepri_db moves all metadata to Khepri. `list_feature_flags` shows the flags and their states.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

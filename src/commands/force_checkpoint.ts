@@ -4,6 +4,8 @@ import { flag, option } from '../cli/flags/input.js';
 export default class ForceCheckpoint extends NodeToolCommand<typeof ForceCheckpoint> {
   static override readonly section = 'replication';
   static override summary = 'Makes quorum queues write a checkpoint';
+  static override description =
+    "This can free disk space, and causes disk writes for each matching queue. Clients stay connected, and no message is lost. `quorum_status` shows a queue's snapshot index.";
   static override readonly tool = 'rabbitmq-queues';
   static override risky = true;
   static override readonly target = 'node';

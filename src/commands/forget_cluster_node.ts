@@ -11,6 +11,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClusterNode> {
   static override readonly section = 'cluster_management';
   static override summary = 'Removes a stopped node from the cluster, and deletes the queues that only it has';
+  static override description =
+    'Those queues and their messages cannot be brought back, and the node can return only after a reset. --dry-run names the queues that would lose their only copy or their majority. `remove-node` is safer, because it blocks in that case.';
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
   static override risky = true;

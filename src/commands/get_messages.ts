@@ -13,6 +13,8 @@ import { commandToType } from '../text/advice.js';
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Fetches messages from the head of a queue and, by default, requeues them';
+  static override description =
+    'Fetching is no mere look: requeued messages are marked as redelivered, which can count against the delivery limit of a quorum queue. An --ack-mode that ends in requeue_false removes the messages for good. `peek` shows a message of a quorum queue without fetching it.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override guide = 'docs/describe.md';
   static override readonly formatter = 'table';

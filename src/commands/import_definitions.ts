@@ -28,6 +28,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class ImportDefinitions extends BaseCommand<typeof ImportDefinitions> {
   static override readonly section = 'definitions';
   static override summary = 'Imports definitions from a file, or from stdin';
+  static override description =
+    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. An imported policy also applies to existing queues, and can drop their messages. A failed import is not undone. --dry-run shows what would change, and `export_definitions` saves the present state.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override mayEndLogin = true;

@@ -15,6 +15,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   static override readonly section = 'cluster_management';
   static override summary = 'Joins the node to the cluster of the given member';
+  static override description =
+    'The node gives up its own definitions and messages, which cannot be brought back. `add-node plan NODE` checks first what it would lose, and whether it can join.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'node-tool' };
   static override hasData = false;

@@ -22,6 +22,8 @@ import { checkOptions } from '../runs/options/operation-flags.js';
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Moves messages to another queue, or returns dead letters to their queues';
+  static override description =
+    'A message leaves its queue only after the target has confirmed it, so a fault can duplicate messages. Clients stay connected, and the consumers of the target get the messages at once. `abort` does not move them back. `plan` counts the messages and moves none.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'policymaker',
@@ -47,7 +49,10 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     'amqp-url': amqpUrl,
     limit: parsedOption('move at most this many messages from the head of the queue', parsePositiveInteger),
     progress: rollingFlags.progress,
-    'state-timeout': { ...rollingFlags['state-timeout'], description: 'seconds without progress: move=600' },
+    'state-timeout': {
+      ...rollingFlags['state-timeout'],
+      description: 'seconds that a step may go without progress, such as move=600',
+    },
     accept: rollingFlags.accept,
     'take-over': rollingFlags['take-over'],
     'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
@@ -57,8 +62,11 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Move all messages that are in the queue now',
     'rabbitctl move-messages orders.dlq --to orders -p shop',
+    '# Move only the first ten',
     'rabbitctl move-messages orders.dlq --to orders --limit 10',
+    '# Count the dead letters by the queue that they came from',
     'rabbitctl move-messages plan orders.dlq --to-origin',
   ];
 

@@ -11,6 +11,8 @@ import { vhostMoveOverrides } from '../operations/move-vhost/spec.js';
 export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Moves a virtual host with its messages to another cluster, and back';
+  static override description =
+    'All clients of the virtual host are disconnected on both clusters, and cannot connect while the messages move. Exclusive and auto-delete queues are lost, and streams start empty on the target. The source stays closed afterwards. To undo the move, move the virtual host back. `plan` estimates the downtime and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -29,23 +31,30 @@ export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
       'program that points the applications at the target, which is still closed; VHOST, FROM and TO are set. With resume, it replaces the stored one',
     ),
     'max-outage': integerOption(
-      'abort when the clients have been out this long; the return of the messages takes further time',
+      'abort after this much downtime; returning the messages then adds to the downtime',
       1,
       parseWholeDuration,
     ),
     'amqp-url': amqpUrl,
     'to-amqp-url': option('like --amqp-url, for the target'),
     ...runFlags,
-    'state-timeout': { ...runFlags['state-timeout'], description: 'seconds without progress: move=600' },
+    'state-timeout': {
+      ...runFlags['state-timeout'],
+      description: 'seconds that a step may go without progress, such as move=600',
+    },
     ...overrideFlags({ overrides: vhostMoveOverrides }),
   };
   static override stopsGracefully = true;
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check both clusters, and estimate the downtime',
     'rabbitctl -C blue move-vhost plan -p shop --to green',
+    '# Rehearse: copy the definitions while blue goes on serving',
     'rabbitctl -C blue move-vhost -p shop --to green --definitions-only',
+    '# Move, and let your program point the applications at green',
     'rabbitctl -C blue move-vhost -p shop --to green --hook-switch ./point-at-green',
+    '# Move back',
     'rabbitctl -C green move-vhost -p shop --to blue',
   ];
 

@@ -8,6 +8,8 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
   static override readonly section = 'whole_cluster';
   static override summary =
     'Rebalances queue and stream leaders: shows the plan, asks for confirmation, and reports what moved';
+  static override description =
+    'Clients stay connected, but each queue whose leader moves pauses for a moment, and can drop dead letters that are on their way. The leaders are not moved back afterwards. `plan` predicts the moves and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -39,8 +41,11 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
   };
   static override readonly formatter = 'table';
   static override examples = [
+    '# See which leaders would move',
     'rabbitctl -C prod rebalance-leaders plan',
+    '# Move them, without a question',
     'rabbitctl -C prod rebalance-leaders --yes',
+    '# Move only the leaders of quorum queues in one virtual host',
     'rabbitctl -C prod rebalance-leaders --type quorum --vhost-pattern "^shop$"',
   ];
 

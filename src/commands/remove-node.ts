@@ -5,6 +5,7 @@ import {
   nodeArguments,
   overrideFlags,
   runFlags,
+  timeoutFlag,
 } from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -16,6 +17,8 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Removes a running or dead member from the cluster without losing data or leaving anything behind';
+  static override description =
+    "Disconnects the node's clients, removes its replicas and takes it out of the cluster. The run blocks if a queue exists only on that node. `add-node` can join the node again, without its old data. `plan` lists its replicas and changes nothing.";
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -28,6 +31,7 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
     'keep-connections': keepConnections,
     ...runFlags,
     ...customCommandFlags,
+    ...timeoutFlag(removeNodeSpec),
     ...overrideFlags(removeNodeSpec),
   };
   static override stopsGracefully = true;
@@ -35,7 +39,9 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    "# List the node's replicas, and check that it can leave",
     'rabbitctl -C prod remove-node plan rabbit@mq4',
+    '# Remove it',
     'rabbitctl -C prod remove-node rabbit@mq4',
   ];
 

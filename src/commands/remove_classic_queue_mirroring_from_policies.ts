@@ -11,6 +11,8 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
 > {
   static override readonly section = 'operations';
   static override summary = 'Removes classic queue mirroring keys from all policies (3.13; removed in 4.0)';
+  static override description =
+    'Mirrored queues keep only one copy of their messages, and a policy without other keys is deleted. To undo this, set each policy again; `list_policies_with_classic_queue_mirroring` shows them. `migrate-queues run` keeps the queues replicated instead.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;

@@ -1,6 +1,13 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { rabbitctlOnly } from '../cli/flags/input.js';
-import { keepConnections, nodeArguments, overrideFlags, runFlags, syncCookie } from '../cli/flags/operations.js';
+import {
+  keepConnections,
+  nodeArguments,
+  overrideFlags,
+  runFlags,
+  syncCookie,
+  timeoutFlag,
+} from '../cli/flags/operations.js';
 import { nameListOption } from '../cli/flags/rolling.js';
 import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -12,6 +19,8 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Diagnoses a node that is down, damaged, partitioned, forgotten or empty, and brings it back without deleting its data';
+  static override description =
+    "Depending on the diagnosis, this starts the node, restarts it, or moves its data aside and joins it again. A stop disconnects the node's clients. The old data stays on the machine. A repair that gives up messages or changes, such as those on the losing side of a partition, cannot be undone and needs an --allow-… option. `plan` shows the diagnosis and changes nothing.";
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -27,6 +36,7 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
     'sync-cookie': syncCookie,
     'keep-connections': keepConnections,
     ...runFlags,
+    ...timeoutFlag(repairNodeSpec),
     ...overrideFlags(repairNodeSpec),
   };
   static override stopsGracefully = true;
@@ -34,7 +44,9 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# See the diagnosis and the steps of the repair',
     'rabbitctl -C prod repair-node plan rabbit@mq3',
+    '# Repair the node',
     'rabbitctl -C prod repair-node rabbit@mq3',
   ];
 

@@ -6,6 +6,7 @@ import {
   replaceArguments,
   runFlags,
   syncCookie,
+  timeoutFlag,
 } from '../cli/flags/operations.js';
 import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -17,6 +18,8 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Replaces a running or dead member with a new node, which gets all replicas before the old one leaves';
+  static override description =
+    "Resets the new node, which deletes its own data, and joins it. When its replicas have caught up, the old node's clients are disconnected and that node leaves the cluster. The run blocks if a queue would be lost. To undo this, replace the node again. `plan` runs the checks and changes nothing.";
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -35,6 +38,7 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
     'keep-connections': keepConnections,
     ...runFlags,
     ...customCommandFlags,
+    ...timeoutFlag(replaceNodeSpec),
     ...overrideFlags(replaceNodeSpec),
   };
   static override stopsGracefully = true;
@@ -42,7 +46,9 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check that mq4 can replace mq2',
     'rabbitctl -C prod replace-node plan rabbit@mq2 rabbit@mq4',
+    "# Replace it, and give mq4 the cluster's Erlang cookie",
     'rabbitctl -C prod replace-node rabbit@mq2 rabbit@mq4 --sync-cookie',
   ];
 

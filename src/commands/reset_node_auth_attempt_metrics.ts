@@ -7,6 +7,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override readonly section = 'configuration';
   static override summary = 'Resets the login attempt counters of a node';
+  static override description =
+    'Clients notice nothing. The counts cannot be brought back; `list_node_auth_attempt_stats` shows them.';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

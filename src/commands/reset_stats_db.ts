@@ -6,6 +6,8 @@ import { noOutput, nothing, type Result } from '../format/result.js';
 export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
   static override readonly section = 'plugin';
   static override summary = 'Resets the statistics of the management plugin on one or all nodes';
+  static override description =
+    'Clients and messages are not affected. The history of rates cannot be brought back, and counts are missing from the management UI and the HTTP API for some seconds. `memory_breakdown` shows how much memory the statistics use.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator', plugin: 'rabbitmq_management_agent' };
   static override hasData = false;

@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { nodeArguments, overrideFlags, restartNodeFlags } from '../cli/flags/operations.js';
+import { nodeArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { restartNodeSpec } from '../operations/restart-node/spec.js';
@@ -10,6 +10,8 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Restarts one node: drains, stops and starts it, then waits until its replicas have caught up';
+  static override description =
+    "The node's clients are disconnected, and must connect to another node. Its classic queues without a mirror are unavailable meanwhile, and lose their transient messages for good. `plan` names the queues at risk and changes nothing.";
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -18,13 +20,15 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override risky = true;
   static override guide = 'docs/restarts.md';
   static override args = nodeArguments;
-  static override flags = { ...restartNodeFlags, ...overrideFlags(restartNodeSpec) };
+  static override flags = { ...restartNodeFlags, ...timeoutFlag(restartNodeSpec), ...overrideFlags(restartNodeSpec) };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check that the cluster can spare the node',
     'rabbitctl -C prod restart-node plan rabbit@mq2',
+    '# Restart it, without a question',
     'rabbitctl -C prod restart-node rabbit@mq2 --yes',
   ];
 

@@ -9,6 +9,8 @@ import { noOutput, nothing, type Result } from '../format/result.js';
 export default class RestartFederationLink extends BaseCommand<typeof RestartFederationLink> {
   static override readonly section = 'plugin';
   static override summary = 'Restarts a federation link of the node';
+  static override description =
+    "The link's messages pause until it has reconnected, and some can arrive twice. Unless its upstream has resource-cleanup-mode never, a link of an exchange can delete its upstream queue with the waiting messages. `federation_status` shows the links and their ids.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true, plugin: 'rabbitmq_federation' };
   static override hasData = false;

@@ -10,6 +10,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   static override readonly section = 'plugin';
   static override summary = 'Restarts a dynamic shovel on the node; since 3.10, on any node';
+  static override description =
+    "The shovel's messages pause until it has reconnected, and unconfirmed ones can arrive twice. `shovel_status` shows its state.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true, plugin: 'rabbitmq_shovel' };
   static override hasData = false;

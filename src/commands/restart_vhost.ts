@@ -8,6 +8,8 @@ import { type Result, value } from '../format/result.js';
 export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Restarts a virtual host on a node where it has failed';
+  static override description =
+    'The virtual host recovers its queues from disk, and clients can then connect to it on that node again. A virtual host that runs is left alone. `check_virtual_hosts` names those that have failed.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

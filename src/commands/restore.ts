@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { overrideFlags, restoreArguments, runFlags } from '../cli/flags/operations.js';
+import { overrideFlags, restoreArguments, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -12,6 +12,8 @@ import { checkOptions } from '../runs/options/operation-flags.js';
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Restores definitions, configuration files or data from a backup, also onto new machines';
+  static override description =
+    "--definitions adds and overwrites objects, and gives users the passwords of the backup; it deletes no object. --configuration overwrites each node's files. --data needs a stopped cluster, and replaces all its messages with those of the backup; the previous data stays on each machine. `plan` shows what would change.";
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -30,6 +32,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped, and make their cookies equal")),
     nodes: rollingFlags.nodes,
     ...runFlags,
+    ...timeoutFlag(restoreSpec),
     ...overrideFlags(restoreSpec),
   };
   static override stopsGracefully = true;
@@ -37,9 +40,13 @@ export default class Restore extends BaseCommand<typeof Restore> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# See which definitions differ from the backup',
     'rabbitctl -C prod restore plan /backups/prod-monday --definitions',
+    '# Restore definitions and configuration files',
     'rabbitctl -C prod restore /backups/prod-monday --definitions --configuration',
+    '# Restore the data, after stop-cluster',
     'rabbitctl -C prod restore /backups/prod-monday --data',
+    '# Restore onto new machines that have the old host names',
     'rabbitctl -C prod restore /backups/prod-monday --configuration --data',
   ];
 

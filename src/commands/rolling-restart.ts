@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, rabbitctlOnly } from '../cli/flags/input.js';
-import { overrideFlags } from '../cli/flags/operations.js';
+import { overrideFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -13,6 +13,8 @@ const { nodes, ...otherFlags } = rollingFlags;
 export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Restarts every node of a cluster, one by one: plan, run, status, resume, abort, history';
+  static override description =
+    'The clients of one node at a time are disconnected, and must connect to another node. Classic queues without a mirror are unavailable while their node is down, and lose their transient messages for good. `abort` returns the current node to service. `plan` names the queues at risk and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -37,6 +39,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
     trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put does so anyway')),
     'skip-trial': rabbitctlOnly(flag('with --put: skip the trial boot')),
     ...otherFlags,
+    ...timeoutFlag(rollingRestartSpec),
     ...overrideFlags(rollingRestartSpec),
   };
   static override stopsGracefully = true;
@@ -44,10 +47,15 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Show the plan, ask, and restart every node',
     'rabbitctl -C prod rolling-restart',
+    '# Restart one node, without a question',
     'rabbitctl -C prod rolling-restart --nodes rabbit@mq2 --yes',
+    '# Restart only the nodes whose settings or packages have changed',
     'rabbitctl -C prod rolling-restart --if-needed --yes',
+    '# Install a file of settings on each node',
     'rabbitctl -C prod rolling-restart --put 50-limits.conf',
+    '# Patch the operating system, and reboot each machine',
     `rabbitctl -C prod rolling-restart --hook-stopped "sh -c 'apt-get update && apt-get -y --with-new-pkgs upgrade'" --reboot`,
   ];
 

@@ -19,6 +19,8 @@ import { plainVersion } from '../text/quantities.js';
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Upgrades a cluster node by node: plan, run, status, resume, abort, history';
+  static override description =
+    'The clients of one node at a time are disconnected, and must connect to another node. Classic queues without a mirror are unavailable while their node is down, and lose their transient messages. --migrate-queues and --all-at-once add a downtime for all clients. A node that has booted the new version cannot be rolled back. `plan` runs every check and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -32,28 +34,42 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override args = rollingArguments;
   static override flags = {
     to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
-    erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
     via: rabbitctlOnly(
       parsedOption('versions on the upgrade path before --to, comma-separated; auto chooses them', parseVia),
     ),
     'migrate-queues': rabbitctlOnly(
-      flag('before the hop to 4.x, convert mirrored queues; keeps clients out of one virtual host at a time'),
+      flag('before the hop to 4.x, convert mirrored queues to quorum queues, with a downtime for each virtual host'),
     ),
-    ...conversionFlags,
-    put: rabbitctlOnly(option("local file of settings to install in each node's turn, as in rolling-restart")),
+    khepri: rabbitctlOnly(flag('also enable the feature flag khepri_db, which 4.3 requires; this cannot be undone')),
     ...rollingFlags,
+    ...grouped('CHECKING FIRST', {
+      trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
+      details: rabbitctlOnly(
+        flag('with plan and --via or --migrate-queues: show every step, queue, policy and warning'),
+      ),
+      measure: rabbitctlOnly(
+        flag('with plan and --migrate-queues: predict the downtime from test messages on this cluster'),
+      ),
+    }),
+    ...grouped('MIRRORED QUEUES', { 'sync-mirrors': rollingFlags['sync-mirrors'], ...conversionFlags }),
+    ...grouped('MORE OPTIONS', {
+      nodes: rollingFlags.nodes,
+      'keep-connections': rollingFlags['keep-connections'],
+      erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
+      put: rabbitctlOnly(
+        option('local file of settings to install on each node while it is stopped, as in rolling-restart'),
+      ),
+      'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
+      'feature-flags': rabbitctlOnly(
+        oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
+      ),
+    }),
     ...grouped('FULL STOP', {
       'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
       'drain-queues': rabbitctlOnly(
         flag('with --all-at-once: first block publishers and wait until the queues are empty'),
       ),
     }),
-    trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
-    details: rabbitctlOnly(flag('with plan and --via or --migrate-queues: show every step, queue, policy and warning')),
-    measure: rabbitctlOnly(
-      flag('with plan and --migrate-queues: predict the outages from test messages on this cluster'),
-    ),
-    'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
     ...grouped('PACKAGES', {
       packages: rabbitctlOnly(oneOf('package manager', packageChoices, 'auto')),
       'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
@@ -61,10 +77,6 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
       hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
       'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
     }),
-    'feature-flags': rabbitctlOnly(
-      oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
-    ),
-    khepri: rabbitctlOnly(flag('also enable khepri_db; this cannot be undone')),
     ...overrideFlags(allAtOnceSpec),
     ...overrideFlags(upgradeViaSpec),
   };
@@ -73,12 +85,19 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# Check the cluster, and show the steps',
     'rabbitctl -C prod rolling-upgrade plan --to 4.0.9',
+    '# Also boot the new version in isolation on each machine',
     'rabbitctl -C prod rolling-upgrade plan --to 4.0.9 --trial',
+    '# Upgrade, watch each node for a minute, and ask after the first',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --canary 1 --soak 60',
+    '# Empty the queues, and upgrade all nodes in one downtime',
     'rabbitctl -C prod rolling-upgrade --to 4.0.9 --all-at-once --drain-queues',
+    '# Plan every hop from 3.x with mirrored queues to 4.3',
     'rabbitctl -C prod rolling-upgrade plan --to 4.3.6 --via auto --migrate-queues --khepri',
+    '# Upgrade only Erlang',
     'rabbitctl -C prod rolling-upgrade --erlang 27.3.4',
+    '# Continue after a pause',
     'rabbitctl -C prod rolling-upgrade resume',
   ];
 

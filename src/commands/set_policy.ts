@@ -8,6 +8,8 @@ import { nothing, type Result } from '../format/result.js';
 export default class SetPolicy extends BaseCommand<typeof SetPolicy> {
   static override readonly section = 'policies';
   static override summary = 'Sets or updates a policy';
+  static override description =
+    'Only the policy with the highest priority applies to a queue, so a new policy can take settings away. A tighter limit or TTL drops messages for good. --dry-run names the queues that would be affected.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;

@@ -10,6 +10,8 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class Shrink extends BaseCommand<typeof Shrink> {
   static override readonly section = 'cluster_management';
   static override summary = 'Removes all quorum queue members from a node';
+  static override description =
+    "The node's copies are deleted, so each queue may tolerate fewer node failures. Clients stay connected. `grow` adds new copies. `remove-node plan NODE` lists the node's replicas, and the queues that need it.";
   static override readonly tool = 'rabbitmq-queues';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override risky = true;

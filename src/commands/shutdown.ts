@@ -4,6 +4,8 @@ import { flag } from '../cli/flags/input.js';
 export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
   static override readonly section = 'node_management';
   static override summary = 'Stops RabbitMQ and the runtime of the node';
+  static override description =
+    "The node's clients are disconnected at once, and its classic queues lose their transient messages. `start-node` starts it again. `drain-node plan NODE` checks first that the cluster can spare it.";
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
   static override risky = true;

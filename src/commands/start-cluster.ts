@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { customCommandFlags, overrideFlags, runFlags } from '../cli/flags/operations.js';
+import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { rollingArguments } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -10,6 +10,8 @@ import { operation } from '../runs/runner/dispatch.js';
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Starts a stopped cluster using only SSH: in reverse stop order, or all nodes in parallel';
+  static override description =
+    'Starts the brokers in an order in which no node loses data. Clients can connect as soon as a node has booted. `stop-cluster` stops them again. `plan` shows the order and starts nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -17,12 +19,22 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
   };
   static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
-  static override flags = { ...runFlags, ...customCommandFlags, ...overrideFlags(startClusterSpec) };
+  static override flags = {
+    ...runFlags,
+    ...customCommandFlags,
+    ...timeoutFlag(startClusterSpec),
+    ...overrideFlags(startClusterSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;
   static override readonly formatter = 'table';
-  static override examples = ['rabbitctl -C prod start-cluster plan', 'rabbitctl -C prod start-cluster --yes'];
+  static override examples = [
+    '# See the order in which the nodes would start',
+    'rabbitctl -C prod start-cluster plan',
+    '# Start them, without a question',
+    'rabbitctl -C prod start-cluster --yes',
+  ];
 
   override validate(): void {
     checkOptions(startClusterSpec, this.args.action, this.flags, () => startClusterSpec.options(this.flags, []));

@@ -8,6 +8,8 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
   static override readonly section = 'whole_cluster';
   static override summary =
     'Starts the broker of one node, clustered or not: the service or process with exactly that node name';
+  static override description =
+    'Starts the broker over SSH, and waits for it. `stop-node` stops it again. If the node does not come up, `doctor NODE` looks for the cause.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -21,7 +23,7 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
     'commands-on': customCommandFlags['commands-on'],
   };
   static override readonly formatter = 'table';
-  static override examples = ['rabbitctl -C prod start-node rabbit@mq2'];
+  static override examples = ['# Start the broker of one node', 'rabbitctl -C prod start-node rabbit@mq2'];
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {

@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { customCommandFlags, overrideFlags, runFlags } from '../cli/flags/operations.js';
+import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -10,6 +10,8 @@ import { operation } from '../runs/runner/dispatch.js';
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops all nodes one by one and records the order on every machine for start-cluster';
+  static override description =
+    'All clients are disconnected until `start-cluster` starts the nodes again. Quorum queues, streams and the persistent messages of durable classic queues survive. Other messages and non-durable queues are lost. `plan` shows the order and stops nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -22,6 +24,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
     ...runFlags,
     ...customCommandFlags,
     'backup-dir': rollingFlags['backup-dir'],
+    ...timeoutFlag(stopClusterSpec),
     ...overrideFlags(stopClusterSpec),
   };
   static override stopsGracefully = true;
@@ -29,8 +32,11 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override timeout = 30;
   static override readonly formatter = 'table';
   static override examples = [
+    '# See the order in which the nodes would stop',
     'rabbitctl -C prod stop-cluster plan',
+    '# Stop them',
     'rabbitctl -C prod stop-cluster',
+    '# Start them again',
     'rabbitctl -C prod start-cluster',
   ];
 

@@ -8,6 +8,8 @@ import type { Result } from '../format/result.js';
 export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
+  static override description =
+    'The node is not drained first: its clients are disconnected at once, and its classic queues lose their transient messages. The command refuses if queues would become unavailable. `start-node` starts the broker again. To look first, use `drain-node plan NODE`.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -25,7 +27,10 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
     'commands-on': customCommandFlags['commands-on'],
   };
   static override readonly formatter = 'table';
-  static override examples = ['rabbitctl -C prod stop-node rabbit@mq2 --yes'];
+  static override examples = [
+    '# Stop the broker of one node, without a question',
+    'rabbitctl -C prod stop-node rabbit@mq2 --yes',
+  ];
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {

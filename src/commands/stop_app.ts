@@ -3,6 +3,8 @@ import { NodeToolCommand } from '../cli/base-command.js';
 export default class StopApp extends NodeToolCommand<typeof StopApp> {
   static override readonly section = 'node_management';
   static override summary = 'Stops the RabbitMQ application, leaving the runtime (Erlang VM) running';
+  static override description =
+    "The node's clients are disconnected at once, and its classic queues lose their transient messages. `start_app` starts it again. `drain-node plan NODE` checks first that the cluster can spare it.";
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
   static override risky = true;

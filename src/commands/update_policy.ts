@@ -12,6 +12,8 @@ import { policyKeys } from '../versions/refusals/accepted-keys.js';
 export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override readonly section = 'policies';
   static override summary = 'Changes single keys of a policy or of several policies, and keeps the other keys';
+  static override description =
+    "The change applies to the policy's queues at once, and a tighter limit or TTL drops messages for good. --dry-run shows the values before and after, and names the queues that would be affected.";
   static override needs: Needs = { via: 'http', tag: 'policymaker', readsFirst: true };
   static override guide = 'docs/definitions.md';
   static override readonly formatter = 'table';

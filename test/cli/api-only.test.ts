@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { NodeToolCommand } from '../../src/cli/base-command.js';
+import { isCaption } from '../../src/cli/help/help.js';
 import { commands } from '../surface/snapshot.js';
 import { broker } from './broker.js';
 import { commandLinesIn } from './example-words.js';
@@ -36,6 +37,6 @@ it('a command that declares HTTP sends a request before it asks for the node too
 });
 
 function firstExample(name: string, examples: readonly string[]): readonly string[] {
-  const example = examples.find((line) => line.includes(name)) ?? '';
+  const example = examples.find((line) => !isCaption(line) && line.includes(name)) ?? '';
   return (commandLinesIn(example)[0] ?? []).map((word) => word.replace(/rabbit@\w+/, 'rabbit@mq1'));
 }

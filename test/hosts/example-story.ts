@@ -1,3 +1,4 @@
+import { isCaption } from '../../src/cli/help/help.js';
 import { commands } from '../surface/snapshot.js';
 
 // Lists the help examples that run on hosts, and why the others are only parsed (test/cli/examples.test.ts).
@@ -113,7 +114,7 @@ export const examples: readonly Example[] = [
 function linesOf(name: string): readonly string[] {
   const found = commands.find((each) => each.name === name);
   if (found === undefined) throw new Error(`there is no ${name}`);
-  return found.definition.examples;
+  return found.definition.examples.filter((line) => !isCaption(line));
 }
 
 function reasonOf(name: string): string {

@@ -54,6 +54,7 @@ function commandPage(name: string, page: HelpPage, version: string): string {
     title(pageName(name), version),
     section('NAME', `${text(pageName(name))} \\- ${text(page.summary)}\n`),
     section('SYNOPSIS', `${text(usage)}\n`),
+    page.description === '' ? '' : section('DESCRIPTION', `${text(page.description)}\n`),
     page.actions.length === 0 ? '' : section('ACTIONS', page.actions.map(taggedOption).join('')),
     page.arguments.length === 0
       ? ''

@@ -1,5 +1,5 @@
 import type { CommandTable } from '../../src/cli/command-table.js';
-import { type HelpPage, helpPage, RabbitHelp } from '../../src/cli/help/help.js';
+import { type HelpPage, helpPage, isCaption, RabbitHelp } from '../../src/cli/help/help.js';
 import { sections } from '../../src/cli/help/topics.js';
 import { examples } from '../hosts/example-story.js';
 
@@ -41,7 +41,8 @@ function commandText(name: string, page: HelpPage): string {
   return [
     `## ${name}`,
     `${page.summary}.`,
-    `\`\`\`\n${[page.usage, ...page.examples.map((example) => `$ ${example}`)].join('\n')}\n\`\`\``,
+    page.description,
+    `\`\`\`\n${[page.usage, ...page.examples.map((example) => (isCaption(example) ? example : `$ ${example}`))].join('\n')}\n\`\`\``,
     table('Argument', page.arguments),
     table('Option', page.options),
     `Needs:\n\n${page.needs.map((need) => `- ${escaped(need)}`).join('\n')}`,

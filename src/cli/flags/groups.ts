@@ -3,6 +3,9 @@ import type { Flag } from './input.js';
 /** The headings under which help lists options, in order. An option without a group is under the first. */
 export const optionGroups = [
   'OPTIONS',
+  'CHECKING FIRST',
+  'MIRRORED QUEUES',
+  'MORE OPTIONS',
   'FULL STOP',
   'BACKUPS AND HOOKS',
   'PACKAGES',

@@ -1,4 +1,5 @@
 import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
+import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
 import { grouped } from './groups.js';
 import { flag, rabbitctlOnly, withAction, words } from './input.js';
 import { rollingFlags } from './rolling.js';
@@ -50,17 +51,6 @@ export const shardedQueueArguments = {
   name: withAction(words('name of the sharded queue; or plan NAME; or status, resume, abort, history [RUN]')),
 } as const;
 
-export const shardedQueueFlags = {
-  progress: runFlags.progress,
-  'state-timeout': {
-    ...rollingFlags['state-timeout'],
-    description: 'timeouts in seconds per state: await-empty-shards=3600',
-  },
-  accept: rollingFlags.accept,
-  'take-over': rollingFlags['take-over'],
-  'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
-} as const;
-
 /** `backup DIRECTORY`, `backup plan DIRECTORY`, `backup status`. */
 export const backupArguments = {
   directory: withAction(words('a new local directory; or plan DIRECTORY; or status, resume, abort, history [RUN]')),
@@ -70,6 +60,24 @@ export const backupArguments = {
 export const restoreArguments = {
   directory: withAction(words('the backup directory; or plan DIRECTORY; or status, resume, abort, history [RUN]')),
 } as const;
+
+/** The states whose time grows with the size of a cluster. */
+const slowStates = [
+  'await-sync',
+  'await-catchup',
+  'drain',
+  'move-out',
+  'await-empty-shards',
+  'put-data',
+  'stop',
+] as const;
+
+/** `--state-timeout`, with one of the operation's own states as its example. */
+export function timeoutFlag({ states }: { readonly states: readonly StateName[] }) {
+  const state = [...slowStates, ...states].find((each) => states.includes(each)) ?? 'release';
+  const description = `time limit of a step in seconds, such as ${state}=${2 * defaultTimeouts[state]}; separate several with commas`;
+  return { 'state-timeout': { ...runFlags['state-timeout'], description } };
+}
 
 /** The `--allow-…` options that an operation declares. */
 export const overrideFlags = ({ overrides }: { readonly overrides: DeclaredOverrides }): object =>

@@ -55,7 +55,7 @@ export const conversionFlags = {
   ),
   'default-queue-type': {
     ...repeatedOption(
-      'type of later queues: classic (default with the relaxed check), or quorum, which also converts consumed expiring queues; or VHOST=TYPE',
+      'default type of the queues that are declared afterwards: classic, quorum, or VHOST=TYPE; quorum also converts queues with x-expires that have consumers; the default is classic if quorum_queue.property_equivalence.relaxed_checks_on_redeclaration is on',
       (word, name) => {
         if (/^(.+=)?(classic|quorum)$/s.test(word)) return word;
         throw new UsageError(`--${name} takes classic or quorum, alone or as in shop=quorum, not "${word}"`);
@@ -72,7 +72,7 @@ export const conversionFlags = {
   ),
   'delivery-limit': rabbitctlOnly(
     parsedOption(
-      `limit for converted queues that have none; ${highDeliveryLimit} from 3.13 on; "default" leaves it to the broker`,
+      `delivery-limit for converted queues without a limit of their own; from 3.13 on, rabbitctl sets ${highDeliveryLimit} unless you give "default", which keeps the default of RabbitMQ`,
       (word, name) => {
         if (/^(default|[1-9]\d{0,14})$/.test(word)) return word;
         throw new UsageError(`--${name} takes a positive number or "default", not "${word}"`);

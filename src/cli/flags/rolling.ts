@@ -57,7 +57,9 @@ export const commandOption = (description: string): OptionFlag<readonly string[]
 export const rollingFlags = {
   nodes: rabbitctlOnly(nameListOption('only these nodes, comma-separated')),
   canary: rabbitctlOnly(integerOption('ask for confirmation after this many nodes', 1)),
-  soak: rabbitctlOnly(integerOption('seconds to watch each node before the next', 0, parseWholeDuration)),
+  soak: rabbitctlOnly(
+    integerOption('how long to watch each node before the next, such as 60 or 5m', 0, parseWholeDuration),
+  ),
   ...grouped('BACKUPS AND HOOKS', {
     'backup-dir': rabbitctlOnly(option('directory for saved definitions and --cold-backup data')),
     'cold-backup': rabbitctlOnly(flag("also back up each stopped node's data directory")),
@@ -103,7 +105,7 @@ function actionArgument(): Arg<OperationAction> {
 /** Parses `install=900,await-boot=30m`. The operation validates the state names. */
 function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
   return withDefault(
-    parsedOption('timeouts in seconds per state: install=900,await-boot=1800', (word, name) =>
+    parsedOption('time limits of steps in seconds, such as install=900,await-boot=1800', (word, name) =>
       Object.fromEntries(
         word.split(',').map((pair) => {
           const [, state = '', time = ''] = /^([^=]*)=(.*)$/.exec(pair) ?? [];
@@ -111,7 +113,7 @@ function stateTimeouts(): OptionFlag<Readonly<Record<string, number>>> {
           if (seconds !== undefined && Number.isInteger(seconds)) return [state.trim(), seconds];
           const meant = likelyMeaning(time);
           throw new UsageError(
-            `--${name} takes STATE=SECONDS, such as install=900 or install=15m, not "${pair}"`,
+            `--${name} takes STATE=SECONDS, such as release=120 or release=2m, not "${pair}"`,
             Number.isInteger(parseDuration(meant, 'second'))
               ? suggestValue(
                   name,

@@ -46,12 +46,16 @@ export class RabbitHelp extends Help {
     const groups = page.groups.filter(({ title }) => all || title !== 'OVERRIDES');
     const cached = this.config.findCommand(command.id, { must: true });
     // In a pipe an example is one line.
-    const examples = page.examples.map((line) => (this.#onTerminal ? wrapExample(line, this.opts.maxWidth - 2) : line));
+    const examples = page.examples.map((line) => {
+      if (isCaption(line)) return this.wrap(line.slice(2), 4).replaceAll(/^/gm, '# ');
+      return this.#onTerminal ? wrapExample(line, this.opts.maxWidth - 2) : line;
+    });
     const overrides = `A blocker names its --allow-… option, if it has one. To list them all:\n${programName()} help ${name} --all\n\n`;
     const reach = groups.some(({ title }) => title === 'OVERRIDES') ? `${reachOfOverrides}\n\n` : '';
     const footer = `${groups.length < page.groups.length ? overrides : reach}${programName()} help options lists the global options.`;
     return paragraphs(
       this.wrap(page.summary, 0),
+      this.wrap(page.description, 0),
       this.formatCommand({ ...cached, page: { ...page, examples, groups } }),
       command.explainsLogin ? this.#loginHelp(defaultConfigFile(env)) : '',
       this.wrap(footer, 0),
@@ -212,6 +216,8 @@ function renderColumns(help: Pick<Help, 'renderList'>, width: number, rows: Help
   );
 }
 
+export const isCaption = (example: string): boolean => example.startsWith('# ');
+
 /** Breaks a wide example between words, so that a shell still reads it as one command. */
 function wrapExample(example: string, width: number): string {
   if (example.length <= width) return example;
@@ -226,6 +232,8 @@ function wrapExample(example: string, width: number): string {
 
 export interface HelpPage {
   readonly summary: string;
+  /** Empty if the command has none. */
+  readonly description: string;
   readonly usage: string;
   /** Of an operation: `plan`, `resume` and so on. */
   readonly actions: readonly (readonly [string, string])[];
@@ -252,6 +260,7 @@ export function helpPage(name: string, command: CommandClass): HelpPage {
   const isTaken = (word: string) => action !== undefined && (action.choices?.includes(word) ?? word !== 'run');
   return {
     summary: command.summary,
+    description: command.description ?? '',
     usage: usageLine(name, command),
     actions: actions.filter(([word]) => isTaken(word)),
     arguments: Object.entries(command.args).map(([key, spec]) => [key.toUpperCase(), spec.description ?? '']),

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { option, rabbitctlOnly } from '../../cli/flags/input.js';
-import { overrideFlags, runFlags } from '../../cli/flags/operations.js';
+import { overrideFlags, runFlags, timeoutFlag } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { migrationCommand } from '../../operations/migrate-queues/entry.js';
@@ -9,7 +9,9 @@ import { checkTimeouts } from '../../runs/options/operation-flags.js';
 
 export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
   static override readonly section = 'whole_cluster';
-  static override summary = 'Ends a migration early: returns the messages and lets clients in';
+  static override summary = 'Ends a migration early: returns the messages, and lets clients connect again';
+  static override description =
+    'Messages in holding queues return to their queues. Queues that are already quorum queues stay so. After `migrate-queues run --into`, this disconnects the clients of the new virtual host, and moves its messages to the old one. `migrate-queues status` shows where the messages are.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -24,6 +26,7 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
       option('virtual host of a migration that lost its lock, or the source virtual host of run --into', 'p'),
     ),
     ...runFlags,
+    ...timeoutFlag(migrateQueuesSpec),
     ...overrideFlags(migrateQueuesSpec),
   };
   static override preview = { command: 'migrate-queues status' };
@@ -31,7 +34,9 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
   // Per request.
   static override timeout = 60;
   static override examples = [
+    '# End the paused migration',
     'rabbitctl -C prod migrate-queues abort',
+    '# Undo a run --into that began in shop',
     'rabbitctl -C prod migrate-queues abort -p shop',
   ];
 

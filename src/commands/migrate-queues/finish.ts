@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { vhost } from '../../cli/flags/input.js';
-import { newRunFlags, overrideFlags } from '../../cli/flags/operations.js';
+import { newRunFlags, overrideFlags, timeoutFlag } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { migrationCommand } from '../../operations/migrate-queues/entry.js';
@@ -10,6 +10,8 @@ import { checkTimeouts } from '../../runs/options/operation-flags.js';
 export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueuesFinish> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Closes the old virtual host after run --into, and moves its remaining messages';
+  static override description =
+    'Disconnects the clients that still use the old virtual host, and does not let them connect again. Streams and the messages of delayed-message exchanges stay behind. This cannot be undone once it has ended. `migrate-queues status` lists the remaining clients.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -19,12 +21,20 @@ export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueue
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = { vhost, ...newRunFlags, ...overrideFlags(migrateQueuesSpec) };
+  static override flags = {
+    vhost,
+    ...newRunFlags,
+    ...timeoutFlag(migrateQueuesSpec),
+    ...overrideFlags(migrateQueuesSpec),
+  };
   static override preview = { command: 'migrate-queues status' };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;
-  static override examples = ['rabbitctl -C prod migrate-queues finish -p shop'];
+  static override examples = [
+    '# Close shop, after its clients have moved',
+    'rabbitctl -C prod migrate-queues finish -p shop',
+  ];
 
   override validate(): void {
     checkTimeouts(migrateQueuesSpec, this.flags);

@@ -7,6 +7,8 @@ import type { Result } from '../../format/result.js';
 export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Shows how mirrored and classic queues would become quorum queues, and what is in the way';
+  static override description =
+    'Changes none of your queues, and clients stay connected. --measure sends test messages through a temporary virtual host, and deletes it again.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -25,8 +27,11 @@ export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesP
     measure: rabbitctlOnly(flag('measure the speed of this cluster with test messages in a temporary virtual host')),
   };
   static override examples = [
+    '# Plan for every virtual host',
     'rabbitctl -C prod migrate-queues plan',
+    '# Plan for some queues, and measure how long the downtime would be',
     "rabbitctl -C prod migrate-queues plan -p shop --pattern '^orders' --measure",
+    '# Plan a move to a new virtual host, as JSON',
     'rabbitctl -C prod migrate-queues plan -p shop --into shop-quorum -o json',
   ];
 

@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { overrideFlags, runFlags } from '../../cli/flags/operations.js';
+import { overrideFlags, runFlags, timeoutFlag } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { migrationCommand } from '../../operations/migrate-queues/entry.js';
@@ -9,6 +9,8 @@ import { checkTimeouts } from '../../runs/options/operation-flags.js';
 export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueuesResume> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Continues a paused or killed migration';
+  static override description =
+    'The clients of the virtual host are disconnected until the messages are back in their queues, as in `migrate-queues run`. `migrate-queues status` shows how far the migration has come, and `migrate-queues abort` ends it instead.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -18,13 +20,15 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = { ...runFlags, ...overrideFlags(migrateQueuesSpec) };
+  static override flags = { ...runFlags, ...timeoutFlag(migrateQueuesSpec), ...overrideFlags(migrateQueuesSpec) };
   static override preview = { command: 'migrate-queues status' };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;
   static override examples = [
+    '# Continue on the machine that began the migration',
     'rabbitctl -C prod migrate-queues resume',
+    '# Continue on another machine',
     'rabbitctl -C prod migrate-queues resume --take-over',
   ];
 

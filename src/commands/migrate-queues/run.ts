@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
 import { vhost } from '../../cli/flags/input.js';
-import { newRunFlags, overrideFlags } from '../../cli/flags/operations.js';
+import { newRunFlags, overrideFlags, timeoutFlag } from '../../cli/flags/operations.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
@@ -11,6 +11,8 @@ import { checkTimeouts } from '../../runs/options/operation-flags.js';
 export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRun> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Converts the classic queues of one virtual host to quorum queues, with their messages';
+  static override description =
+    'All clients of the virtual host are disconnected, and cannot connect while the messages move. Exclusive and auto-delete queues are lost. A converted queue stays a quorum queue, also after `abort`; `change-queue` can convert it back. With --into, clients stay connected until `migrate-queues finish`. `migrate-queues plan` estimates the downtime and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -21,13 +23,21 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = { ...selectionFlags, vhost, ...newRunFlags, ...overrideFlags(migrateQueuesSpec) };
+  static override flags = {
+    ...selectionFlags,
+    vhost,
+    ...newRunFlags,
+    ...timeoutFlag(migrateQueuesSpec),
+    ...overrideFlags(migrateQueuesSpec),
+  };
   static override preview = { command: 'migrate-queues plan', options: Object.keys(selectionFlags) };
   static override stopsGracefully = true;
   // Per request.
   static override timeout = 60;
   static override examples = [
+    '# Convert the queues in place, with a downtime',
     'rabbitctl -C prod migrate-queues run -p shop',
+    '# Copy them to a new virtual host, to which clients move one by one',
     'rabbitctl -C prod migrate-queues run -p shop --into shop-quorum',
   ];
 

@@ -6,6 +6,7 @@ import { migrationCommand } from '../../operations/migrate-queues/entry.js';
 export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueuesStatus> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Shows the open migrations, and the queues that hold their messages';
+  static override description = 'Only reads, and works from any machine.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -15,7 +16,10 @@ export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueue
   static override guide = 'docs/migrate-queues.md';
   // Per request.
   static override timeout = 60;
-  static override examples = ['rabbitctl -C prod migrate-queues status'];
+  static override examples = [
+    '# See where the messages of a stopped migration are',
+    'rabbitctl -C prod migrate-queues status',
+  ];
 
   async run(): Promise<Result> {
     return migrationCommand('status', this.context);

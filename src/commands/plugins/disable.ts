@@ -5,6 +5,8 @@ import { changeModeFlags, checkOnlineOffline, checkPluginSelection } from '../..
 export default class PluginsDisable extends NodeToolCommand<typeof PluginsDisable> {
   static override readonly section = 'plugin_management';
   static override summary = 'Disables plugins on the node, and the plugins that depend on them';
+  static override description =
+    "Clients of a plugin's protocol are disconnected, its shovels or links stop, and exchanges of its types no longer route. Without rabbitmq_management, rabbitctl reaches the node only over SSH. `plugins enable` undoes this, and `plugins list` shows what is enabled.";
   static override readonly tool = 'rabbitmq-plugins';
   static override risky = true;
   static override readonly toolFormatter = 'plugins';

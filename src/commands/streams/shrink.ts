@@ -4,6 +4,8 @@ import { flag, text } from '../../cli/flags/input.js';
 export default class StreamsShrink extends NodeToolCommand<typeof StreamsShrink> {
   static override readonly section = 'cluster_management';
   static override summary = 'Removes all stream replicas from a node; since 4.2.3';
+  static override description =
+    "The node's copies are deleted, so each stream may tolerate fewer node failures, and consumers that read from them are interrupted. `streams grow` adds new copies. `remove-node plan NODE` lists the node's replicas.";
   static override readonly tool = 'rabbitmq-streams';
   static override risky = true;
   static override readonly formatter = 'table';
