@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
 import { ApiUnavailable } from '../api/errors.js';
 import { getListeners, getOverview, hasStatisticsDisabled, type Listener } from '../api/overview.js';
-import type { Cluster } from '../cluster/cluster.js';
+import type { Cluster, Node } from '../cluster/cluster.js';
 import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
 import { hideLogin } from '../text/hide-secrets.js';
 import { isSameCluster, listsConnection } from './same-cluster.js';
@@ -14,6 +14,8 @@ export interface AmqpOptions extends SessionOptions {
   readonly url?: string | undefined;
   /** The nodes that can serve the connection, if not all can. */
   readonly nodes?: readonly string[] | undefined;
+  /** The only node to try, without failover. */
+  readonly through?: Node | undefined;
   /** Replaces the login of the HTTP API. */
   readonly login?: { readonly username: string; readonly password: string };
   /** The user has not asked for AMQP, so the login goes only to a broker with the cluster name of the HTTP API. */
@@ -73,16 +75,18 @@ export async function reachAmqp(cluster: Cluster, url: string | undefined, signa
   (await connect(endpoint, settings, signal)).destroy();
 }
 
-async function findListener(cluster: Cluster, { url, nodes = [], warn }: Pick<AmqpOptions, 'url' | 'nodes' | 'warn'>) {
-  const overview = await getOverview(cluster.api, ['node', 'cluster_name']);
+async function findListener(cluster: Cluster, options: Pick<AmqpOptions, 'url' | 'nodes' | 'through' | 'warn'>) {
+  const { url, nodes = [], through, warn } = options;
+  const { api } = through ?? cluster;
+  const overview = await getOverview(api, ['node', 'cluster_name']);
   const stays = url !== undefined || nodes.length === 0 || nodes.includes(overview.node ?? '');
   const [other] = stays ? [] : await cluster.named(nodes.slice(0, 1));
   if (other) warn(`${overview.node} has no running replica: using ${other.name} instead`);
-  const settings = await (other ?? (await cluster.answering())).apiSettings?.();
+  const settings = await (through ?? other ?? (await cluster.answering())).apiSettings?.();
   if (settings === undefined) throw new Defect(`${cluster.name} has no connection settings`);
   const endpoint =
     url === undefined
-      ? chooseEndpoint(settings, other?.name ?? overview.node, await getListeners(cluster.api))
+      ? chooseEndpoint(settings, other?.name ?? overview.node, await getListeners(api))
       : parseAmqpUrl(url);
   return { overview, settings, endpoint };
 }

@@ -20,6 +20,10 @@ export interface SessionOptions {
   readonly signal?: AbortSignal | undefined;
   /** Told when an alarm blocks publishing. */
   readonly warn: (line: string) => void;
+  /** Gets the broker's reason for such a block, in place of `warn`. */
+  readonly onBlocked?: (reason: string) => void;
+  /** In seconds. By default, the broker's. */
+  readonly heartbeat?: number;
 }
 
 /** A message that the broker holds for this session until `ack` or `requeue`. */
@@ -73,7 +77,8 @@ export class AmqpSession {
     const timer = setTimeout(() => socket.destroy(new Error('no answer within 30 s')), handshakeDeadline);
     try {
       const { connect } = await import('amqplib');
-      const address = { hostname: 'localhost', vhost: encodeURIComponent(options.vhost), ...login };
+      const { vhost, heartbeat = 0 } = options;
+      const address = { hostname: 'localhost', vhost: encodeURIComponent(vhost), heartbeat, ...login };
       const clientProperties = { connection_name: options.name, rabbitctl_id: options.id };
       return await relay.offer(async (path) => {
         const connection = await connect(address, { path, clientProperties });
@@ -102,7 +107,7 @@ export class AmqpSession {
     connection: ChannelModel,
     channel: ConfirmChannel,
     where: string,
-    { warn }: SessionOptions,
+    { warn, onBlocked }: SessionOptions,
   ) {
     this.#relay = relay;
     this.#connection = connection;
@@ -119,12 +124,20 @@ export class AmqpSession {
     });
     connection.on('blocked', (reason) => {
       this.#isBlocked = true;
-      warn(`The broker blocks publishers (${reason}). Waiting until the alarm ends ...`);
+      if (onBlocked) onBlocked(reason);
+      else warn(`The broker blocks publishers (${reason}). Waiting until the alarm ends ...`);
     });
     connection.on('unblocked', () => {
       this.#isBlocked = false;
     });
     channel.on('return', (message) => this.#markReturned(message));
+  }
+
+  /** Declares a durable queue of this type, or with `exclusive` a classic one that ends with the connection. */
+  async declare(queue: string, type: string): Promise<void> {
+    const exclusive = type === 'exclusive';
+    const options = { exclusive, durable: !exclusive, arguments: { 'x-queue-type': exclusive ? 'classic' : type } };
+    await this.#call((channel) => channel.assertQueue(queue, options));
   }
 
   /** Asks the queue itself, not the statistics. */

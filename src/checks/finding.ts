@@ -56,8 +56,9 @@ export const checkNeeds = {
   consumers: 'any-node',
 } satisfies Record<string, Need>;
 
-export type CheckName = keyof typeof checkNeeds;
-export const checkNames = Object.keys(checkNeeds) as readonly CheckName[];
+/** `probe` runs only with its option, after all others. */
+export type CheckName = keyof typeof checkNeeds | 'probe';
+export const checkNames = Object.keys(checkNeeds) as readonly (keyof typeof checkNeeds)[];
 
 /** From best to worst. */
 export const levels = ['ok', 'warning', 'critical'] as const;

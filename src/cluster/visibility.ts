@@ -9,6 +9,7 @@ import { collectItems, type Items } from '../async/items.js';
 import { NotPermitted } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { commandToType } from '../text/advice.js';
+import { isProbeVhost } from './probe-names.js';
 
 /**
  * True if HTTP lists everything for the user. Other users silently see only their own objects or those in their virtual
@@ -103,7 +104,7 @@ export async function hiddenVhosts(api: ManagementApi): Promise<readonly string[
   const query = { columns: 'vhost', disable_stats: true };
   for await (const exchanges of streamItems<{ readonly vhost: string }>(api, path`exchanges`, query))
     for (const { vhost } of exchanges) hidden.delete(vhost);
-  return [...hidden];
+  return [...hidden].filter((name) => !isProbeVhost(name));
 }
 
 /**

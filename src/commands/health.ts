@@ -56,14 +56,20 @@ export default class Health extends BaseCommand<typeof Health> {
     lines: [
       `${httpTo('every node', 'monitoring')}; administrator shows more`,
       'SSH to every node, with sudo, for the cause of an outage, clocks, and checks that old versions lack over HTTP; otherwise these are skipped',
+      'for --probe: the AMQP port of every node, and the tag administrator or permissions in a virtual host named rabbitctl-probe',
     ],
   };
   static override takesRetry = true;
-  static override onlyReads = true;
+  static override onlyReads = { unless: 'probe' };
+  static override stopsGracefully = true;
   static override guide = 'docs/health.md';
   static override flags = {
     nagios: rabbitctlOnly(flag('print one line in Nagios plugin format')),
     skip: rabbitctlOnly(option('checks to skip, separated by commas')),
+    probe: rabbitctlOnly(
+      flag('also send a test message through every node, for each queue type in use, in a temporary virtual host'),
+    ),
+    'amqp-url': rabbitctlOnly(option('with --probe: try only this address, amqp://HOST:PORT or amqps://HOST:PORT')),
     ...monitorFlags,
     ...thresholdFlags,
   };
@@ -75,12 +81,17 @@ export default class Health extends BaseCommand<typeof Health> {
     'rabbitctl -C prod health --queue-length 10000,100000 --skip clock,quorum',
     'rabbitctl -C prod health -q',
     'rabbitctl -C prod health --nagios',
+    'rabbitctl -C prod health --probe',
     'rabbitctl -C prod health --every 30s --queues orders,audit --min-consumers 1 --record health.ndjson',
     'rabbitctl -C prod health --every 30s --for 1h --on-change ./alert.sh',
   ];
 
   override validate(): void {
     checkMonitorFlags(this.flags);
+    const { probe, every, 'amqp-url': url } = this.flags;
+    if (url !== undefined && !probe) throw new UsageError('--amqp-url requires --probe');
+    if (probe && every !== undefined)
+      throw new UsageError('--probe cannot be combined with --every: each probe creates and deletes queues');
   }
 
   override async failureOnStdout(error: unknown) {

@@ -50,7 +50,7 @@ export const relayTag = 'impersonator';
 export const isRelayUser = (name: unknown): boolean => String(name).startsWith(relayPrefix);
 
 const entrance = new RegExp(entrancePattern);
-const temporary = /^rabbitctl-(move\.|measure-)/;
+const temporary = /^rabbitctl-(move\.|measure-|probe-\d{10})/;
 const isNamedByServer = (name: unknown): boolean => String(name).startsWith('amq.gen-');
 
 /** False for an object that belongs to a connection, the server or a plugin, or whose name HTTP cannot carry. */

@@ -12,6 +12,7 @@ import { counted, paragraph, shorten } from '../format/prose.js';
 import { visible, visibleLines } from '../format/visible.js';
 import { migrationAdvice } from '../text/advice.js';
 import { runLines } from './current-run.js';
+import { probeLines } from './probe/results.js';
 import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
@@ -21,6 +22,7 @@ export function reportText(report: HealthReport, colour: boolean): string {
   const sections = [
     [heading(report, paint), ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(line)))],
     ...findingSections(report, paint),
+    probeLines(report.probe),
     noteLines(report),
     passed.length === 0
       ? []

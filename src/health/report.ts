@@ -14,6 +14,8 @@ import { noteNames } from '../checks/topology/policy-ties.js';
 import { hideInReport } from '../text/hide-secrets.js';
 import { unreportedFeatures } from '../versions/version-requirements.js';
 import type { RunUnderWay } from './current-run.js';
+import { tripJson } from './probe/results.js';
+import type { Trip } from './probe/round-trip.js';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */
 export interface HealthReport {
@@ -30,6 +32,8 @@ export interface HealthReport {
   readonly notChecked: readonly NotChecked[];
   /** Undefined if there are none, and the policies were not compared. */
   readonly notes?: readonly HealthNote[] | undefined;
+  /** Only with --probe. */
+  readonly probe?: readonly Trip[];
 }
 
 export interface NodeHealth {
@@ -109,7 +113,7 @@ function totalsOf(first: AnsweringNode | undefined, lacksQueues: boolean): Total
 
 /** Names each check once that could not run, or not everywhere. */
 export const notCheckedNames = (notChecked: readonly { readonly check: string }[]): readonly string[] =>
-  checkNames.filter((name) => notChecked.some(({ check }) => check === name));
+  [...checkNames, 'probe'].filter((name) => notChecked.some(({ check }) => check === name));
 
 /** Builds the JSON report (`version` 1). Unknown values are null. */
 export function reportJson(report: HealthReport): object {
@@ -126,6 +130,7 @@ export function reportJson(report: HealthReport): object {
     not_checked: notChecked.map(notCheckedJson),
     undetectable_features: undetectableFeatures(report),
     notes: report.notes?.map(noteJson) ?? null,
+    ...(report.probe && { probe: report.probe.map(tripJson) }),
   };
 }
 

@@ -30,6 +30,8 @@ export interface HealthContext {
   readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
     readonly nagios: boolean;
+    readonly probe: boolean;
+    readonly 'amqp-url': string | undefined;
     readonly vhost: string;
     readonly queues: readonly string[] | undefined;
     readonly 'min-consumers': number | undefined;
@@ -64,7 +66,8 @@ export function runHealth(context: HealthContext): Result {
         markPolicies(inUse, queue);
         unreplicated.visit(queue);
       };
-      const report = await takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue });
+      const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue });
+      const report = await (flags.probe ? (await import('./probe/probe.js')).checkAndProbe(context, check) : check());
       const noted = unreplicated.addNote(report, options.skip);
       const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options.skip, inUse) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));

@@ -3,8 +3,8 @@ import { installMissing } from './debian-packages.js';
 import { namespaceOf } from './network.js';
 import { reportToStderr } from './report.js';
 
-/** Silently drops all connections to a port of the host. */
-export async function closePort(host: string, port: number): Promise<void> {
+/** Silently drops all connections to a port of the host, or to a range such as `6000:6500`. */
+export async function closePort(host: string, port: number | string): Promise<void> {
   await iptables(host, '-I', 'INPUT', '-p', 'tcp', '--dport', String(port), '-j', 'DROP');
 }
 

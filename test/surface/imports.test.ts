@@ -91,6 +91,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   diagnosis: ['checks/', ...belowChecks],
   support: ['health/', 'doctor/', 'checks/', ...belowChecks, ...text, 'system/file-error.ts'],
   describe: ['health/', 'watch/', 'checks/', ...model, 'config/', 'api/', 'format/', 'errors.ts', 'async/items.ts'],
+  'health/probe': ['amqp/'],
   health: ['checks/', 'diagnosis/', 'watch/', 'async/clock.ts', ...belowChecks, ...text, 'text/nearest.ts'],
   doctor: ['checks/', 'diagnosis/', ...belowChecks, ...text],
   watch: ['checks/', ...model, 'config/', 'api/', ...text, 'async/clock.ts', 'errors.ts', 'system/file-error.ts'],

@@ -1,5 +1,6 @@
 import { path } from '../../api/management-api.js';
 import { listVhosts, type Vhost } from '../../api/vhosts.js';
+import { isProbeVhost } from '../../cluster/probe-names.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { eachNode, failedServerCheck, firstNode, type NamedNode } from '../facts/node-queries.js';
@@ -37,7 +38,9 @@ export function withVhostsFirst(found: readonly HealthFinding[]): readonly Healt
   return found.map((finding) => (finding.check === 'leaders' && finding.objects ? { ...finding, advice } : finding));
 }
 
-function findingsOf(name: string, down: readonly string[]): readonly HealthFinding[] {
+function findingsOf(name: string, all: readonly string[]): readonly HealthFinding[] {
+  // A probe's virtual host is down for a moment while it is created or deleted.
+  const down = all.filter((vhost) => !isProbeVhost(vhost));
   if (down.length === 0) return [];
   return [
     {

@@ -47,6 +47,11 @@ const health = single('json', {
   undetectable_features: texts,
   notes: objects({ ...each(text, 'check message advice'), names: texts }),
   not_checked: notChecked,
+  probe: objects({
+    ...each(text, 'node queue_type failed_step'),
+    milliseconds: integer,
+    steps: object(each(integer, 'connect declare publish consume')),
+  }),
 });
 
 const diagnosis = object(each(text, 'name state says advice'));
