@@ -15,7 +15,6 @@ import type { Settings } from '../../config/settings.js';
 import { asUnknown, type CliError, Interrupted, NotPermitted, TimedOut } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hideInReport } from '../../text/hide-secrets.js';
-import type { HealthReport } from '../report.js';
 import { clearKilledProbes, removeProbe } from './clean-up.js';
 import { leftBehind, notStarted, tripFindings } from './findings.js';
 import { type Entrance, type Probe, type Trip, tripsThrough, unlessAborted } from './round-trip.js';
@@ -25,6 +24,14 @@ interface ProbeContext {
   readonly settings: Settings;
   readonly flags: { readonly 'amqp-url': string | undefined };
   readonly signal: AbortSignal;
+}
+
+/** The part of the report of `health` that the probe reads and extends. */
+interface Checked {
+  readonly nodes: readonly { readonly name: string; readonly running: boolean; readonly answers: boolean }[];
+  readonly findings: readonly HealthFinding[];
+  readonly passed: readonly string[];
+  readonly notChecked: readonly NotChecked[];
 }
 
 interface ProbeOptions {
@@ -40,10 +47,10 @@ interface ProbeOptions {
 const defaultSeconds = 30;
 
 /** Adds the probe's results to the report of `check`. Whatever keeps a message from arriving is critical. Throws Interrupted. */
-export async function checkAndProbe(
+export async function checkAndProbe<Report extends Checked>(
   { cluster, settings, flags, signal }: ProbeContext,
-  check: () => Promise<HealthReport>,
-): Promise<HealthReport> {
+  check: () => Promise<Report>,
+): Promise<Report> {
   const { value = defaultSeconds, origin } = settings.timeout;
   const timeout = Math.min(origin === 'default of the command' ? defaultSeconds : value, 3600) * 1000;
   const options = { timeout, url: flags['amqp-url'], hasOneUrl: addressOfCluster(cluster) !== undefined, signal };
@@ -67,7 +74,7 @@ export async function checkAndProbe(
 
 const isWarning = ({ level }: HealthFinding): boolean => level === 'warning';
 
-async function runProbe(cluster: Cluster, { nodes }: HealthReport, options: ProbeOptions) {
+async function runProbe(cluster: Cluster, { nodes }: Checked, options: ProbeOptions) {
   const { api } = cluster;
   const patience = Math.floor((options.timeout * 2) / 3);
   const [late, end] = [within(patience), within(options.timeout)];
@@ -159,7 +166,7 @@ const queueTypes = ['classic', 'quorum', 'stream'];
 
 async function entrancesOf(
   cluster: Cluster,
-  nodes: HealthReport['nodes'],
+  nodes: Checked['nodes'],
   { url, hasOneUrl }: ProbeOptions,
   notChecked: NotChecked[],
 ): Promise<readonly Entrance[]> {
