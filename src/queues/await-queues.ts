@@ -11,6 +11,7 @@ import { andMore } from '../text/first-few.js';
 import type { ToolNode } from './ask-queues.js';
 import { consumerLagMs, countQueueConsumers } from './consumer-counts.js';
 import { type CountedQueue, countMessages, quorumCountLagMs } from './message-counts.js';
+import { type Emptiness, proveEmpty } from './prove-empty.js';
 import { isServing } from './shards.js';
 
 export interface QueueWait {
@@ -94,7 +95,9 @@ class QueueObserver {
     const only = ({ name = '' }) => (typeof selection === 'string' ? name === selection : selection.test(name));
     const node = empty ? this.#toolNode(signal) : undefined;
     const queues = await mapNotFound(countMessages(api, { vhost, only, node, acceptsLag: empty }), noSuchVhost(vhost));
-    const unmet = [...this.#changes(queues), ...queues.flatMap((queue) => this.#obstacle(queue) ?? [])];
+    const answers = await proveEmpty(api, { vhost, count: async () => queues });
+    const obstacles = queues.flatMap((queue) => this.#obstacle(queue, answers.get(queue.name)) ?? []);
+    const unmet = [...this.#changes(queues), ...obstacles];
     if (queues.length + unmet.length === 0) unmet.push(this.#absence());
     const lagMs = queues.some(({ isLagging }) => isLagging) ? quorumCountLagMs : 0;
     if (wanted === undefined || unmet.length > 0) return { unmet, lagMs };
@@ -112,18 +115,18 @@ class QueueObserver {
     return { unmet, lagMs: Math.max(lagMs, this.#consumerLagMs) };
   }
 
-  #obstacle({ name, type, state, messages }: CountedQueue): string | undefined {
-    if (state === 'minority') return `${shown(name)} has lost the majority of its replicas`;
-    if (!isServing(state)) return `${shown(name)} is down`;
-    if (!this.wait.empty || messages === 0) return undefined;
+  #obstacle({ name, type, state }: CountedQueue, answer: Emptiness | undefined): string | undefined {
+    if (answer === undefined || answer.is === 'empty') return undefined;
+    if (!isServing(state)) return `${shown(name)} ${answer.reason}`;
+    // The caller lets a lagging 0 hold.
+    if (!this.wait.empty || (answer.is === 'unknown' && answer.isLagging)) return undefined;
     if (type === 'stream' && this.#hasTool === false) {
       throw new CheckFailed(`HTTP has no current count of the messages in stream ${JSON.stringify(name)}`, {
         hint: 'Consumers do not empty a stream. Select only queues, or let rabbitctl use the node tool over SSH.',
       });
     }
-    if (messages === undefined) return `${shown(name)} does not report its messages`;
-    const stay = type === 'stream' ? ', and consumers do not empty a stream' : '';
-    return `${shown(name)} has ${counted(messages, 'message')}${stay}`;
+    const stay = type === 'stream' && answer.is === 'not empty' ? ', and consumers do not empty a stream' : '';
+    return `${shown(name)} ${answer.reason}${stay}`;
   }
 
   /** The counts of a new queue have yet to hold. A list can miss a queue for a moment while its node stops or starts. */

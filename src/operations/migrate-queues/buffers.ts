@@ -7,21 +7,23 @@ import { deleteQueue, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue } from '../../api/topology.js';
 import { CheckFailed } from '../../errors.js';
+import { allEmpty } from '../../queues/prove-empty.js';
 import { reassignPolicies } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
 import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
+import { askIfEmpty } from './empty-queues.js';
 import { removeEntrances } from './entrances.js';
 import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
-import { type MigrationRun, messagesIn } from './migration-run.js';
+import type { MigrationRun } from './migration-run.js';
 import { type Move, moveMessages, type Route } from './move.js';
 import { removeOldReplicas } from './old-replicas.js';
 import { buffersOf } from './plan/operator-policies.js';
 import { temporaryName } from './plan/record.js';
 import type { Backlog } from './plan/speed.js';
 import { isPlaceholder } from './plan/targets.js';
-import { leadersAreEmpty, quorumWithoutLimit } from './quorum-sources.js';
+import { quorumWithoutLimit } from './quorum-sources.js';
 import { stopShovels } from './shovel-pool.js';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
@@ -107,26 +109,18 @@ export async function returnBuffered(run: MigrationRun, vhost: string): Promise<
   const moves = buffered.filter((name) => !full.includes(name)).map((name) => fromBuffer(name));
   await moveMessages(run, moves, { from: vhost, to: vhost });
   if (full.length > 0) throw noRoomError(run, full);
-  const present = await run.queues(vhost);
-  await run.wait(() =>
-    leadersAreEmpty(
-      run,
-      vhost,
-      buffered.map(bufferOf).filter((name) => present.has(name)),
-    ),
-  );
+  await run.wait(async () => allEmpty(await askIfEmpty(run, buffered.map(bufferOf), { vhost, by: 'fetch' })));
   await removeBuffers(run, vhost);
 }
 
-/** The broker deletes a quorum queue even if it has messages, so `leadersAreEmpty` must have passed. */
+/** The broker deletes a quorum queue even if it has messages, so a fetch must have found the buffers empty. */
 export async function removeBuffers(run: MigrationRun, vhost: string): Promise<void> {
   const names = (run.record.buffered ?? []).map(bufferOf);
   if (names.length === 0) return;
-  const found = await run.countedQueues(names, vhost);
-  const full = names.find((name) => messagesIn(found, name) > 0);
-  if (full !== undefined)
-    throw new CheckFailed(`queue ${full} in ${vhost} still holds messages`, {
-      hint: 'Abort the run: that returns them to their queue.',
+  const answer = allEmpty(await askIfEmpty(run, names, { vhost, by: 'proven' }));
+  if (answer !== true)
+    throw new CheckFailed(`the holding queues in ${vhost} were not deleted, because ${answer}`, {
+      hint: 'Abort the run: that returns the held messages to their queues.',
     });
   await run.each('deleting holding queues', names, (name) => isFound(deleteQueue(run.api, vhost, name)));
   await removeEntrances(run, vhost);

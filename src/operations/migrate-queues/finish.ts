@@ -5,10 +5,11 @@ import { listQueues, type Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { getVhost } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
+import { allEmpty } from '../../queues/prove-empty.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
+import { refusesFetch } from '../../queues/rules/arguments.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
-import { isServing } from '../../queues/shards.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { demandOneSide } from '../../runs/steps/one-side.js';
 import { compareCounts } from '../../runs/vhosts/compare-counts.js';
@@ -28,6 +29,7 @@ import {
   reportDifferences,
   settledDifferences,
 } from './counts.js';
+import { askIfEmpty, withMessages } from './empty-queues.js';
 import { removeEntrances } from './entrances.js';
 import { readExpiries } from './expiries.js';
 import { type MigrationRun, messagesIn, sum } from './migration-run.js';
@@ -35,7 +37,6 @@ import { refuseOverflow, restoreOverflow } from './overflow.js';
 import { directionOf, isTemporary, type Migration } from './plan/record.js';
 import { messagesText } from './plan/report.js';
 import { isDeclarable } from './plan/vhost-plan.js';
-import { leadersAreEmpty, refusesFetch } from './quorum-sources.js';
 import { letInAfter } from './reopen.js';
 import { stopShovels } from './shovel-pool.js';
 
@@ -157,16 +158,15 @@ async function moveRest(run: MigrationRun, from: string, to: string): Promise<tr
     new Map(targets.map(({ name, backlog }) => [name, backlog])),
   );
   const emptied = await quorum();
-  const answer = await leadersAreEmpty(run, from, namesOf(emptied.filter((queue) => !refusesFetch(queue))));
+  const fetchable = namesOf(emptied.filter((queue) => !refusesFetch(queue)));
+  const answer = allEmpty(await askIfEmpty(run, fetchable, { vhost: from, by: 'fetch' }));
   if (answer !== true) return answer;
   await refuseAllConnections(run, from);
   // Without a fetch, the proof is a count that a running leader published after the last connection was closed.
   if (emptied.some(refusesFetch)) await awaitQuorumCounts(run);
-  const last = await movable();
-  const leaderless = last.find((queue) => refusesFetch(queue) && !isServing(queue.state));
-  if (leaderless !== undefined) return `queue ${leaderless.name} does not answer`;
-  const refilled = namesOf(last.filter(isFull));
-  return refilled.length === 0 || `messages still arrive in ${joinNames(refilled)}`;
+  const last = await askIfEmpty(run, namesOf(await movable()), { vhost: from, by: 'proven' });
+  const refilled = withMessages(last);
+  return refilled.length === 0 ? allEmpty(last) : `messages still arrive in ${joinNames(refilled)}`;
 }
 
 /** An auto-delete queue would vanish with its messages if its shovel stopped early. */

@@ -13,20 +13,22 @@ import { collectItems } from '../../async/items.js';
 import { joinNames } from '../../checks/finding.js';
 import { refuseDeletions } from '../../definitions/policy-losses.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../errors.js';
-import { counted } from '../../format/prose.js';
+import { allEmpty } from '../../queues/prove-empty.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { noLimit, type PolicyUser, reassignPolicies } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
+import { hasSingleConsumer } from '../../queues/rules/arguments.js';
 import { getDefinition } from '../../queues/rules/delivery-limit.js';
 import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.js';
 import { readRoutes } from '../../queues/rules/routes.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { awaitQuorumCounts } from './counts.js';
+import { askIfEmpty } from './empty-queues.js';
 import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
 import { fedByLinks } from './federated.js';
 import { demandMembers } from './members.js';
-import { type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
+import { hasMessages, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
 import { type Move, moveMessages } from './move.js';
 import { removeOldReplicas } from './old-replicas.js';
 import { keptQueues } from './plan/kept-queues.js';
@@ -44,7 +46,7 @@ import {
 } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { liftQueueLimit } from './queue-limit.js';
-import { leadersAreEmpty, quorumWithoutLimit, wasQuorum } from './quorum-sources.js';
+import { quorumWithoutLimit, wasQuorum } from './quorum-sources.js';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 
@@ -142,7 +144,7 @@ export const renewQuorumLeases = (run: MigrationRun): Promise<void> =>
   run.each(
     'renewing leases',
     run.record.queues.filter(
-      (queue) => returnsLate(queue) && typesOf(queue).to === 'quorum' && !queue.arguments['x-single-active-consumer'],
+      (queue) => returnsLate(queue) && typesOf(queue).to === 'quorum' && !hasSingleConsumer(queue),
     ),
     ({ name }) =>
       isFound(getMessages(run.api, run.record.vhost, name, { count: 1, ackmode: 'ack_requeue_true', truncate: 0 })),
@@ -216,7 +218,7 @@ async function declareHoldings(run: MigrationRun, queues: readonly PlannedQueue[
   const [present, homes] = await Promise.all([run.queues(), run.homes()]);
   await run.each('declaring holding queues', queues, (queue) =>
     declareHolding(run, queue, async (name, args) => {
-      if (present.get(name)?.messages) return;
+      if (hasMessages(present, name)) return;
       // An earlier run has used the same name, and an earlier process may have left its declaration half done.
       if (wasQuorum(queue)) await removeOldReplicas(run, vhost, name);
       await declareDurable(run, name, args, homes.get(queue.name));
@@ -304,7 +306,8 @@ export const moveFromHolding = (run: MigrationRun, queues = run.record.queues): 
 const emptyHolding = (run: MigrationRun, moves: readonly Move[]): Promise<void> =>
   run.repeatMove(async () => {
     await moveMessages(run, moves);
-    const answer = await areFetchedEmpty(
+    if (!run.record.queues.some(wasQuorum)) return true;
+    const answer = await areEmpty(
       run,
       moves.map(({ source }) => source),
     );
@@ -312,18 +315,14 @@ const emptyHolding = (run: MigrationRun, moves: readonly Move[]): Promise<void> 
     return answer;
   });
 
-async function areFetchedEmpty(run: MigrationRun, names: readonly string[]): Promise<true | string> {
-  if (!run.record.queues.some(wasQuorum)) return true;
-  const present = await run.queues();
-  const quorum = names.filter((name) => present.get(name)?.type === 'quorum');
+async function areEmpty(run: MigrationRun, names: readonly string[]): Promise<true | string> {
   try {
-    return await leadersAreEmpty(run, run.record.vhost, quorum);
+    return allEmpty(await askIfEmpty(run, names, { by: 'fetch' }));
   } catch (error) {
     // A fetch needs a connection, and clients may have taken all.
     const isRefused = error instanceof DataError || error instanceof NotPermitted || error instanceof Unavailable;
     if (!isRefused || (await connectionLimit(run.api, run.record.vhost)) === undefined) throw error;
-    await awaitQuorumCounts(run);
-    return messagesIn(await run.countedQueues(quorum), ...quorum) === 0 || 'holding queues still have messages';
+    return allEmpty(await askIfEmpty(run, names, { by: 'wait' }));
   }
 }
 
@@ -355,7 +354,7 @@ export async function removeHolding(run: MigrationRun): Promise<void> {
   const names = record.queues.flatMap(({ name }) => holdingNames(name));
   const queues = await run.queues();
   // A quorum queue that is half declared or half deleted answers no question.
-  if (mayHold(record) || (!record.emptied && names.some((name) => queues.get(name)?.messages)))
+  if (mayHold(record) || (!record.emptied && names.some((name) => hasMessages(queues, name))))
     await demandEmpty(run, names);
   const holding = names.filter((name) => queues.has(name));
   const isQuorum = (name: string) => queues.get(name)?.type === 'quorum';
@@ -370,12 +369,8 @@ export async function removeHolding(run: MigrationRun): Promise<void> {
 }
 
 async function demandEmpty(run: MigrationRun, names: readonly string[]): Promise<void> {
-  const queues = await countAll(run);
-  const full = names.find((name) => messagesIn(queues, name) > 0);
-  const answer =
-    full === undefined
-      ? await areFetchedEmpty(run, names)
-      : `queue ${full} still holds ${counted(messagesIn(queues, full), 'message')}`;
+  await countAll(run);
+  const answer = await areEmpty(run, names);
   if (answer === true) return;
   const hint = `To return them to their queue, which keeps its present form: ${run.command('abort')}`;
   throw new CheckFailed(answer, { hint });

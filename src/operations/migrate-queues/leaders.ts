@@ -11,7 +11,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { binaryOf, linesFromAnyNode } from '../../runs/steps/broker-calls.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import type { MigrationRun } from './migration-run.js';
+import { hasMessages, type MigrationRun } from './migration-run.js';
 import { inForm } from './plan/targets.js';
 
 /**
@@ -35,7 +35,7 @@ export async function repairLeaders(run: MigrationRun, vhost = run.record.vhost)
     (record.access !== undefined && record.done.at(-1) === 'move-out' && (await connectionLimit(api, vhost)) === 0);
   const declared = new Set(inForm('new', record.queues, queues).map(({ name }) => name));
   const unused = new Set(
-    doubtful.filter((name) => isClosed && declared.has(name) && !bound.has(name) && !queues.get(name)?.messages),
+    doubtful.filter((name) => isClosed && declared.has(name) && !bound.has(name) && !hasMessages(queues, name)),
   );
   await run.each('deleting unconfirmed queues', [...unused], async (name) => {
     if (leaderless !== undefined || !(await hasLeader(run, vhost, name))) await isFound(deleteQueue(api, vhost, name));

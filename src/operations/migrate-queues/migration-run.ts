@@ -9,6 +9,7 @@ import { storedMigration } from '../../cluster/runs/migration-objects.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { Unavailable } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
+import { judgeCount } from '../../queues/prove-empty.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { StateWork } from '../../runs/engine/state-work.js';
 import type { Poll, PollOptions } from '../../runs/engine/wait-until.js';
@@ -178,6 +179,10 @@ function withoutFalseCount(queue: Queue): Queue {
 /** True if the queue exists and gives no count. */
 export const isSilent = (queues: QueuesByName, name: string): boolean =>
   queues.has(name) && typeof queues.get(name)?.messages !== 'number';
+
+/** For a half-made queue, which gives no proof that it is empty: the caller must know that no message could reach it. */
+export const hasMessages = (queues: QueuesByName, name: string): boolean =>
+  judgeCount(queues.get(name) ?? {}).is === 'not empty';
 
 /** Seconds after which a quorum queue has published its count twice. */
 export const quorumCountSeconds = quorumCountLagMs / 1000;

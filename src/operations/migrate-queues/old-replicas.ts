@@ -11,7 +11,7 @@ import type { Settings } from '../../queues/quorum/settings.js';
 import { lockOut, refuseAllConnections } from './access.js';
 import { electLeaders, hasLeader } from './leaders.js';
 import { awaitMembers, demandMembers, findFault } from './members.js';
-import type { MigrationRun } from './migration-run.js';
+import { hasMessages, type MigrationRun } from './migration-run.js';
 import { inForm, isPlaceholder, placeholderMark, replacedQueues } from './plan/targets.js';
 import { wasQuorum } from './quorum-sources.js';
 
@@ -36,7 +36,7 @@ export async function finishDeletions(run: MigrationRun): Promise<readonly strin
   };
   await run.each('asking queues for their leaders', isClosed ? old : [], async ({ name }) => {
     const isIntact = (await hasLeader(run, vhost, name)) ?? (await hasLeaderByTool(name)) ?? !isWhole;
-    if (!isIntact && !present.get(name)?.messages) gone.push(name);
+    if (!isIntact && !hasMessages(present, name)) gone.push(name);
   });
   const toClear = gone.filter((name) => isWhole || present.get(name)?.type !== 'classic');
   if (toClear.length > 0) {

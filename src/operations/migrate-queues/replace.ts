@@ -6,22 +6,24 @@ import { type Binding, deleteExchange, listExchangeNames } from '../../api/topol
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, DataError } from '../../errors.js';
+import { allEmpty } from '../../queues/prove-empty.js';
 import { policyMismatches, typeOfQueue } from '../../queues/quorum/convert.js';
 import { reassignPolicies } from '../../queues/quorum/policies.js';
 import { mergeDefinitions } from '../../queues/quorum/settings.js';
 import { addBinding, lacking } from '../../runs/vhosts/bindings.js';
 import { byQueue, explicitBindings, missingBindings, saveBindings } from './bindings.js';
+import { askIfEmpty, withMessages } from './empty-queues.js';
 import { openRelays } from './entrances.js';
 import { countAll, declarePlanned, moveToHolding, renewLeases } from './holding.js';
 import { restoreRings } from './keep-keys.js';
 import { awaitMembers, demandMembers, findOtherSide, MemberFault } from './members.js';
-import { isSilent, type MigrationRun, messagesIn } from './migration-run.js';
+import { isSilent, type MigrationRun } from './migration-run.js';
 import { finishDeletions } from './old-replicas.js';
 import { removeOverflowPolicies } from './overflow.js';
 import { temporaryName } from './plan/record.js';
 import { haveSameArguments, inForm, isKept, isPlaceholder, replacedQueues, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
-import { closeWithCurrentCounts, wasQuorum } from './quorum-sources.js';
+import { closeAndProve, wasQuorum } from './quorum-sources.js';
 import { bindRelay, divert } from './relays.js';
 import { stopShovels } from './shovel-pool.js';
 
@@ -38,7 +40,7 @@ export async function replaceQueues(run: MigrationRun): Promise<void> {
       break;
     } catch (error) {
       // The broker refuses to delete a queue that a dead letter has just reached.
-      const isLate = error instanceof DataError && (await filledSources(run)).length > 0;
+      const isLate = error instanceof DataError && (await hasFilledSource(run));
       const mayReturn = error instanceof MemberFault && error.fault !== 'split' && !run.isReversible;
       if (!(isLate || mayReturn) || attempts === 1) throw error;
     }
@@ -68,13 +70,9 @@ async function replaceOldQueues(run: MigrationRun): Promise<void> {
   if (quorum.length > 0) await stopShovels(run, { from: vhost, to: vhost });
   await divert(run, quorum);
   await run.repeatMove(async () => {
-    const answer = await closeWithCurrentCounts(
-      run,
-      quorum.map(({ name }) => name),
-    );
-    if (answer !== true) return answer;
-    const refilled = await filledSources(run);
-    if (refilled.length === 0) return true;
+    const answers = await closeAndProve(run, await sourceNames(run), namesOf(quorum));
+    const refilled = withMessages(answers);
+    if (refilled.length === 0) return allEmpty(answers);
     await setConnectionLimit(run.api, vhost, undefined);
     await moveToHolding(run, [...old, ...queues.filter(isKept)]);
     return `messages still arrive in ${joinNames(refilled)}`;
@@ -98,12 +96,16 @@ async function replaceOldQueues(run: MigrationRun): Promise<void> {
   });
 }
 
-/** Names the queues that should be empty by now, and are not. */
-async function filledSources(run: MigrationRun): Promise<readonly string[]> {
-  const now = await countAll(run);
-  const sources = [...inForm('old', run.record.queues, now), ...run.record.queues.filter(isKept)];
-  return sources.map(({ name }) => name).filter((name) => messagesIn(now, name) > 0);
+const namesOf = (queues: readonly PlannedQueue[]): readonly string[] => queues.map(({ name }) => name);
+
+/** Names the queues that should be empty by now. Waits until they and their holding queues answer. */
+async function sourceNames(run: MigrationRun): Promise<readonly string[]> {
+  const { queues } = run.record;
+  return namesOf([...inForm('old', queues, await countAll(run)), ...queues.filter(isKept)]);
 }
+
+const hasFilledSource = async (run: MigrationRun): Promise<boolean> =>
+  withMessages(await askIfEmpty(run, await sourceNames(run), { by: 'proven' })).length > 0;
 
 async function replaceQueue(
   run: MigrationRun,

@@ -4,7 +4,7 @@ import { declareQueue, type QueueDefinition } from '../../api/topology.js';
 import { readMemberView } from '../../cluster/member-states.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
-import { hasUncountedMessage, layoutOf, readShards } from './topology.js';
+import { isStillEmpty, layoutOf, readShards } from './topology.js';
 
 /**
  * A node that missed the deletion of a quorum shard keeps a replica, which could overwrite the next queue of that name.
@@ -24,7 +24,7 @@ export async function clearNames({ cluster: { api }, plan, signal, commands }: E
       });
     await declareQueue(api, layout.vhost, name, body);
     // A client may already publish to the shard by its name.
-    const isUsed = await hasUncountedMessage(api, layout.vhost, { name, type: 'quorum', arguments: body.arguments });
-    if (!isUsed) await deleteQueue(api, layout.vhost, name);
+    const declared = { name, type: 'quorum', state: 'running', arguments: body.arguments ?? {}, messages: 0 };
+    if (await isStillEmpty(api, layout.vhost, declared)) await deleteQueue(api, layout.vhost, name);
   }
 }

@@ -1,6 +1,5 @@
 import { parseJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { getMessages } from '../../api/messages.js';
 import { listNodes } from '../../api/nodes.js';
 import { listPolicies } from '../../api/policies.js';
 import { deleteQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
@@ -22,6 +21,7 @@ import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
+import { allEmpty, judgeCount, proveEmpty, type QueueCount } from '../../queues/prove-empty.js';
 import { isServing, parseShardName } from '../../queues/shards.js';
 import { wasNamed } from '../../runs/engine/consent.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -169,7 +169,7 @@ export async function plannedShards({
 }
 
 /** A queue that is down reports no messages, although it may hold some. */
-export const isEmpty = ({ messages, state }: Queue): boolean => messages === 0 && isServing(state);
+export const isEmpty = (shard: Queue): boolean => judgeCount(shard).is === 'empty';
 
 export const contentOf = ({ name, messages, state }: Queue): string =>
   messages === undefined || !isServing(state)
@@ -226,7 +226,7 @@ export async function deleteShards(
     progress?.(done, shards.length);
     engine.signal.throwIfAborted();
     const withMessages = mayDiscard(shard);
-    if (!withMessages && (!isEmpty(shard) || (await hasUncountedMessage(api, vhost, shard))))
+    if (!withMessages && !(await isStillEmpty(api, vhost, shard)))
       throw new CheckFailed(`${shard.name} is no longer known to be empty, and was not deleted`);
     const ifEmpty = !withMessages && shard.type === 'classic';
     if (await isFound(deleteQueue(api, vhost, shard.name, { ifEmpty }))) continue;
@@ -238,11 +238,9 @@ export async function deleteShards(
   }
 }
 
-/** Quorum queues refuse if-empty, so this fetches a message and requeues it. A single active consumer rules out fetching. */
-export async function hasUncountedMessage(api: ManagementApi, vhost: string, shard: NamedQueue): Promise<boolean> {
-  if (shard.type !== 'quorum' || shard.arguments?.['x-single-active-consumer'] === true) return false;
-  return (await getMessages(api, vhost, shard.name, { count: 1, ackmode: 'ack_requeue_true', truncate: 1 })).length > 0;
-}
+/** The count of the shard must be current. A quorum queue is asked once more with a fetch, unless it refuses that. */
+export const isStillEmpty = async (api: ManagementApi, vhost: string, shard: QueueCount): Promise<boolean> =>
+  allEmpty(await proveEmpty(api, { vhost, count: async () => [shard], fetch: true })) === true;
 
 export const shardingProgress: ClusterProcedure<ShardingPlan>['progress'] = async ({ api }, { sharded }) => {
   if (sharded === undefined) return { details: [] };

@@ -157,13 +157,13 @@ export const queueRows = [
     { name: temporaryName('orders', 'holding'), type: 'classic' },
     () => lockedOut({}),
     removeHolding,
-    { resumed: [['it has a message', gainsMessage, /still holds 1 message/]] },
+    { resumed: [['it has a message', gainsMessage, /holding has 1 message/]] },
   ),
   queueRow(
     'migrate-queues finish deletes a buffer',
     { name: bufferOf('orders'), type: 'quorum' },
     () => lockedOut({}, { buffered: ['orders'] }),
     (run) => removeBuffers(run, 'shop'),
-    { resumed: [['it has a message', gainsMessage, /still holds messages/]] },
+    { resumed: [['it has a message', gainsMessage, /were not deleted, because queue .* has 1 message/]] },
   ),
 ];
