@@ -1,5 +1,6 @@
 import { hostOf } from '../config/addresses.js';
 import type { PassThroughResult } from '../format/result.js';
+import { evalOwn } from '../machines/broker/own-eval.js';
 import { passTool, runTool, type ToolOptions, toolJson } from '../machines/broker/rabbitmqctl.js';
 import type { ExecOptions, Host, Output } from '../ssh/host.js';
 import { CommandLimits } from '../ssh/limits.js';
@@ -10,7 +11,7 @@ import { actsOnOwnMachine, chooseToolHost } from './tool-host.js';
 
 type ToolTarget = Pick<Node, 'name' | 'host' | 'localTools' | 'sudo'>;
 
-/** Implements `Node.tool`. */
+/** Implements `Node.tool`. A user's command line goes through `streamTool`, so an `eval` here is rabbitctl's own. */
 export async function callTool(
   node: ToolTarget,
   tool: string,
@@ -18,12 +19,14 @@ export async function callTool(
   { quiet, longnamesFirst, ...options }: ToolCallOptions = {},
 ): Promise<Output> {
   const target = longnamesFirst ? [...longnames(node), '--node', node.name] : targetWords(node);
-  return runTool(
-    await hostFor(node, tool, words, options),
-    tool,
-    [...(quiet ? ['--quiet'] : []), ...target, ...words],
-    withSudo(node, options),
-  );
+  const host = await hostFor(node, tool, words, options);
+  const run = (args: readonly string[], limits: ToolOptions) =>
+    runTool(host, tool, [...(quiet ? ['--quiet'] : []), ...target, ...args], limits);
+  const [command, expression, ...more] = words;
+  const isEval = tool === 'rabbitmqctl' && command === 'eval' && expression !== undefined && more.length === 0;
+  const isPlainCall = Object.keys(options).every((key) => key === 'deadline' || key === 'signal');
+  if (!isEval || !isPlainCall || host !== node.host) return run(words, withSudo(node, options));
+  return evalOwn(node, expression, withSudo(node, options), (text, limits) => run(['eval', text], limits));
 }
 
 /** Returns the tool's JSON answer, for discovery. Without a name, asks about the machine's default node. Throws like `toolJson`. */
