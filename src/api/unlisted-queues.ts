@@ -19,7 +19,7 @@ export const hasQueueTotals = async (api: ManagementApi): Promise<boolean> =>
 export class QueueUnlisted extends Unavailable {
   constructor({ vhost, name }: Named) {
     super(
-      `queue ${name} in vhost "${vhost}" is down, and with management.enable_queue_totals HTTP does not describe it`,
+      `queue ${name} in vhost "${vhost}" is down, and the HTTP API cannot describe such a queue while management.enable_queue_totals is on`,
       {
         reached: true,
         hint: 'Start its node, or turn that setting off.',

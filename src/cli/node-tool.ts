@@ -158,13 +158,18 @@ export function combineFailures(httpError: unknown, failures: readonly NodeToolF
     : `this command needs the node tool, which could not be run on ${node}`;
   const bothFailedMessage = `${several ? 'no node answers' : `${node} does not answer`} over HTTP or through the node tool`;
   const [message, aboutHttp] = isGuestRefused(httpError)
-    ? [httpError.message, `${httpError.hint}\nThe node tool needs no such user, but it failed too.`]
+    ? [
+        httpError.message,
+        `${httpError.hint}\nrabbitctl also tried the node tool, which needs no RabbitMQ user, but that failed too.`,
+      ]
     : httpError instanceof NotOverHttp
       ? [toolOnlyMessage, `Reason: ${httpError.message}`]
       : [bothFailedMessage, `HTTP: ${httpError.message}`];
   const hint = [
     aboutHttp,
-    ...(httpError instanceof PartlyOverHttp ? ['Add --api-only for the part that HTTP has.'] : []),
+    ...(httpError instanceof PartlyOverHttp
+      ? ['Add --api-only to get the part of the answer that the HTTP API provides.']
+      : []),
     ...failures.flatMap(([name, error]) => [
       `Node tool${several ? ` on ${name}` : ''}: ${error instanceof Error ? error.message : error}`,
       ...(error instanceof CliError && error.hint !== undefined ? [error.hint] : []),

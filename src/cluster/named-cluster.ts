@@ -37,7 +37,7 @@ export async function guardNamedCluster(
     const names = variables.map(({ origin }) => variableName(origin)).join(' and ');
     context.warn(
       `Ignoring ${names}, and using the address of ${settings.entry} from the config file. ` +
-        'To confirm that both lead to one cluster, the user needs the tag monitoring, and the statistics must be on.',
+        'rabbitctl can confirm that both addresses lead to one cluster only if the user has the tag monitoring and the management statistics are on.',
     );
     return { settings: direct, context };
   }

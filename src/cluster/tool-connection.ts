@@ -13,7 +13,7 @@ export function requireConnection(node: string, { code, stderr }: Pick<Output, '
   if (code === 0 || !hasNotConnected(stderr) || showsState.test(stderr)) return;
   throw new ToolCannotConnect(`the node tool cannot connect to ${node}`, {
     node,
-    hint: `Its cookie file may have changed since its start, or it hangs. To find the cause: ${commandToType('doctor', [node])}`,
+    hint: `The Erlang cookie file may have changed since the node started, or the node hangs. To find the cause: ${commandToType('doctor', [node])}`,
   });
 }
 
@@ -25,7 +25,7 @@ export function requireEpmd(node: string, { stderr }: Pick<Output, 'stderr'>): v
   if (!hasNotConnected(stderr) || !stderr.includes('unable to connect to epmd')) return;
   throw new ToolCannotConnect(`the node tool cannot connect to ${node}`, {
     node,
-    hint: `Its broker runs, but no epmd answers at the address of its name. To find the cause: ${commandToType('doctor', [node])}`,
+    hint: `The broker runs, but no epmd answers at the address to which its host name resolves. To find the cause: ${commandToType('doctor', [node])}`,
   });
 }
 

@@ -79,7 +79,7 @@ export default class DeclareQueue extends BaseCommand<typeof DeclareQueue> {
       .map((key) => [key, target[key]]);
     if (changes.length === 0 || [present, target].some((one) => one['x-queue-type'] === 'stream')) return error;
     const command = changeQueueCommand(flags.vhost, args.name, Object.fromEntries(changes));
-    const hint = `To change the queue and keep its messages, with a short outage: ${command}`;
+    const hint = `To change the queue and keep its messages, with a short downtime of the virtual host: ${command}`;
     const Refusal = error instanceof AlreadyExists ? AlreadyExists : DataError;
     return new Refusal(error.message, { hint, exitCode: error.exitCode, cause: error });
   }

@@ -134,7 +134,7 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     return [
       `Warning: source queue "${queue}" has a delivery limit of ${found.limit}, and drops or dead-letters a message that passes it.`,
       found.countsNacks
-        ? `That takes only ${isLowLimit(found.limit) ? 'moments' : 'minutes'} if the destination refuses messages, as a full queue with reject-publish does. Keep room there, or raise the limit.`
+        ? `A message reaches that limit within ${isLowLimit(found.limit) ? 'moments' : 'minutes'} if the destination refuses messages, as a full queue with reject-publish does. Keep room there, or raise the limit.`
         : 'Each lost connection of the shovel counts against the limit.',
       `To stop the shovel: ${commandToType('clear_parameter', ['shovel', args.name], { vhost: flags.vhost })}`,
     ].join('\n  ');

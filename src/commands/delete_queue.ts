@@ -164,7 +164,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     return new DataError(
       `queue "${this.args.queue_name}" was not deleted: quorum queues do not support ${this.#conditions}`,
       {
-        hint: `Stop its ${ifUnused ? 'clients' : 'publishers'}, wait for the queue, and then omit ${this.#conditions}; without SSH, add --api-only. To wait, over HTTP: ${wait}`,
+        hint: `Stop its ${ifUnused ? 'clients' : 'publishers'}, wait for the queue with the command below, and then delete it without ${this.#conditions}. If you have no SSH access, add --api-only to the deletion. To wait: ${wait}`,
         exitCode: 64,
       },
     );

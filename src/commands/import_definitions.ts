@@ -43,7 +43,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     'omit-links': rabbitctlOnly(flag('omit shovels and federation upstreams, as for a test copy of a virtual host')),
     verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
     'prune-bindings': rabbitctlOnly(
-      flag("verify, then ask and remove the bindings to the file's queues that the file lacks"),
+      flag(
+        'after the import, remove each binding that leads to a queue of the file but is not in the file; asks first, and implies --verify',
+      ),
     ),
   };
   static override showsDryRun = true;

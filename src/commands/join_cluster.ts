@@ -69,7 +69,7 @@ async function prepareJoin(node: Node, seconds: number, signal: AbortSignal): Pr
 }
 
 const unpreparedWarning = (node: string): string =>
-  `warning: ${node} was not prepared for the join, because eval failed or is not permitted. If it was reset before, and uses Khepri on a version before 4.3, it may not survive a restart. Check it with a login that has root: ${commandToType('doctor', [node])}`;
+  `warning: ${node} could not be prepared for the join, because rabbitmqctl eval failed or is not permitted. Before 4.3, a node with Khepri that was reset and then joined may fail at its next restart. Check it with a login that has root: ${commandToType('doctor', [node])}`;
 
 /** The node tool takes a word without `@` for a node on its own host, although `-n` takes it for a host. */
 function shortNameHint(node: string, member: string, configured: readonly string[] = []): string | undefined {

@@ -30,7 +30,7 @@ export default class ListClusters extends ListCommand<typeof ListClusters> {
     if (used !== undefined && used.entry === undefined && !used.isLocalByDefault)
       note(`Commands go to ${used.cluster.value} (${used.cluster.origin}), and use no cluster of the config file.`);
     for (const { origin, value } of used?.detour?.variables ?? [])
-      note(`Commands stop unless ${value} (${origin}) leads to ${used?.entry}.`);
+      note(`Commands refuse to run unless ${value} (${origin}) leads to ${used?.entry}.`);
     const rows = [...config.clusters.values()].map(({ name, nodes, vhost }) => {
       const { api } = resolveSettings({ flags: { cluster: name }, env: {}, config, machine }).nodes[0];
       const user = typeof api.username.value === 'string' ? api.username.value : '';

@@ -60,7 +60,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
     for (const line of warnings) this.context.note(`warning: ${line}`);
     if (!this.context.interactive || (await this.context.confirm('Remove the keys anyway?'))) return;
     throw new UsageError('not confirmed, so no policy was changed', {
-      hint: `To get commands that keep the policies away from these queues: ${commandToType('migrate-queues plan')}`,
+      hint: `To get commands that change the policies without applying them to these queues: ${commandToType('migrate-queues plan')}`,
     });
   }
 }

@@ -20,7 +20,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     lines: [
       `with --definitions, and with --configuration if the cluster answers: ${httpTo('every node', 'administrator')}`,
       `with --configuration and --data: ${ownerSshTo('every node')}`,
-      'with --data: the same RabbitMQ series on every node; stopped, or with --configuration unused',
+      'with --data: the same RabbitMQ series on every node; the nodes must be stopped, unless they are new and you also give --configuration',
     ],
   };
   static override risky = true;

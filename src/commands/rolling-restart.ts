@@ -32,11 +32,11 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
     put: rabbitctlOnly(option('local file to roll out: rabbitmq.conf, advanced.config, or NAME.conf for conf.d')),
     'hook-stopped': rabbitctlOnly(
       commandOption(
-        "program to run as root on each node's machine while its broker is down; holds RabbitMQ and Erlang",
+        "program to run as root on each node's machine while its broker is down; the packages of RabbitMQ and Erlang are on hold meanwhile",
       ),
     ),
     reboot: rabbitctlOnly(flag("reboot each node's machine while its broker is down")),
-    trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put does so anyway')),
+    trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put always does this')),
     'skip-trial': rabbitctlOnly(flag('with --put: skip the trial boot')),
     ...otherFlags,
     ...timeoutFlag(rollingRestartSpec),

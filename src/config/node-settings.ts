@@ -225,7 +225,7 @@ export function targetHint(
   const { value: name } = nodes[0].name;
   if (isLocalByDefault) {
     const ways = config.value === undefined ? '-n rabbit@HOST' : '-C CLUSTER, -n rabbit@HOST';
-    return `No cluster is named, so this machine was asked. Use ${ways} or --url URL.`;
+    return `You named no cluster or node, so rabbitctl tried this machine. Use ${ways} or --url URL.`;
   }
   // As in rabbitmqctl, a name without @ is a node on this machine.
   if (typedNode === undefined || typedNode === 'rabbit' || !name?.startsWith(`${typedNode}@`)) return undefined;

@@ -45,7 +45,7 @@ withLab('trixie', 'connect', (lab) => {
     const { username, password } = lab();
     const answers = { 'User [guest]: ': username, [`Password for ${username}: `]: password };
     const connected = await type(['connect', `http://${host().address}:15672/#/queues`, '--name', 'prod'], answers);
-    expect(connected).toMatch(new RegExp(`${host().node} +works +fails.*SSH to every member would unlock`, 's'));
+    expect(connected).toMatch(new RegExp(`${host().node} +works +fails.*SSH to every member would let you use`, 's'));
     const folder = join(newcomer.home, '.config/rabbitctl');
     expect(connected + readFileSync(join(folder, 'config.toml'), 'utf8')).not.toContain(password);
     expect(statSync(join(folder, 'secrets/prod')).mode & 0o777).toBe(0o600);

@@ -105,7 +105,7 @@ for (const suite of ['3.13', 'trixie'])
         expect(refused).toMatchObject({
           code: 69,
           stdout: '',
-          stderr: expect.stringContaining('does not describe it'),
+          stderr: expect.stringContaining('cannot describe such a queue'),
         });
       });
 
@@ -126,7 +126,7 @@ for (const suite of ['3.13', 'trixie'])
       });
 
       test('a migration refuses to plan without them', async () => {
-        expect((await attempt('migrate-queues plan')).stderr).toContain('does not describe it');
+        expect((await attempt('migrate-queues plan')).stderr).toContain('cannot describe such a queue');
       });
 
       const removal = suite === '3.13' ? 'remove-node' : 'repair-node';

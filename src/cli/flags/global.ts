@@ -32,7 +32,7 @@ export const globalFlags = {
   ),
   'table-headers': { ...flag('no header row'), default: true },
   'pad-to-header': flag('pad each cell to the width of its header'),
-  'dry-run': flag('only validate and print the banner'),
+  'dry-run': flag('validate the command line, and change nothing'),
   'print-stacktrace': flag('print the stack trace of an unexpected error'),
   // oclif's parser takes any character, and only its types insist on a letter.
   help: rabbitctlOnly({ ...flag('show help for the command', '?' as 'h'), allowNo: false }),

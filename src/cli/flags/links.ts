@@ -16,7 +16,7 @@ export const linkFlags = {
   ),
   prefetch: count('maximum number of unacknowledged messages; default 1000', 65_535),
   'reconnect-delay': duration('pause before it connects again after a failure', undefined),
-  replace: flag('replace an existing one that has different settings'),
+  replace: flag('if it exists with different settings, replace it'),
   ...ifNotExists('declared'),
 } as const;
 

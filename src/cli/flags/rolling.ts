@@ -70,7 +70,7 @@ export const rollingFlags = {
     'hook-on': rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
   }),
   'sync-mirrors': rabbitctlOnly(
-    flag('up to 3.13: sync mirrors that do not sync automatically; blocks their queues meanwhile'),
+    flag('up to 3.13: sync mirrors that do not sync automatically; each queue is blocked while it syncs'),
   ),
   'keep-connections': rabbitctlOnly(flag("do not close the connections of consumers that a node's stop has cancelled")),
   ...grouped('OUTPUT, TIME LIMITS AND RESUMING', {

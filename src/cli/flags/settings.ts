@@ -21,7 +21,7 @@ function parseSetting(word: string, name: string, example: string): readonly [ke
   // A second pair would otherwise become a part of the first value.
   if (/^[^["{][^,]*,\s*[a-z-]+=/.test(value))
     throw new UsageError(`--${name} takes one key, not "${word}"`, {
-      hint: `Repeat --${name} for each key. If this is one value, put it in double quotes.`,
+      hint: `Repeat --${name} for each key. If you mean one value that contains a comma, put it in double quotes.`,
     });
   const isJson = (nameKeys.test(key) ? /^"/ : /^(["[{]|(true|false|-?(0|[1-9]\d*)(\.\d+)?)$)/).test(value);
   return [

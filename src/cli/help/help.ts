@@ -288,4 +288,4 @@ export function optionLine([name, spec]: readonly [string, Flag]): readonly [str
 }
 
 const reachOfOverrides =
-  'An --allow-… option covers every finding of its kind until the run ends, also on other nodes and after a resume. With --via, one that you give to resume covers only the current step. To accept only the findings that a pause has named, use resume --accept.';
+  'An --allow-… option covers every finding of its kind until the run ends, also on other nodes and after a resume. With --via, an --allow-… option that you give to resume covers only the current hop or migration. To accept only the findings that a pause has named, use resume --accept.';

@@ -32,7 +32,7 @@ export async function clientRows(api: ManagementApi, note: Note): Promise<Rows &
   // The rate covers about 5 s.
   if (opened >= 1 && listed < (opened * 5) / 2)
     note(
-      `${opened} connections a second are opened, and most close before they can be listed. To name their clients: ${commandToType('health', [], { 'connection-churn': '0' })}`,
+      `Clients open ${opened} connections a second, and most of these close before they can be listed. To see which clients: ${commandToType('health', [], { 'connection-churn': '0' })}`,
     );
   const columns: Readonly<Record<string, (client: Client) => Term>> = {
     user: ({ user }) => user,

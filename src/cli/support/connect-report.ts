@@ -19,7 +19,7 @@ export function reachReport(
     if (failed.length === 0) return [];
     const hint = failed[0]?.error.hint?.split('\n') ?? [];
     const reasons = [...failed.map(({ node, error }) => `${node}: ${error.message}`), ...hint];
-    return ['', `${title} to every member would unlock ${unlocked}.`, ...reasons.map((line) => `  ${line}`)];
+    return ['', `${title} to every member would let you use ${unlocked}.`, ...reasons.map((line) => `  ${line}`)];
   };
   const bySsh =
     'stop_app, start_app, reset, join_cluster, plugins, log_tail, backup, add-node, rolling-restart and rolling-upgrade';
@@ -41,10 +41,13 @@ export function reachReport(
       ? []
       : [
           '',
-          'The tag monitoring would show the other members, and unlock list_nodes, cluster_status, health and watch.',
+          'The tag monitoring would show the other members, and let you use list_nodes, cluster_status, health and watch.',
         ]),
     ...(isAdministrator
       ? []
-      : ['', 'The tag administrator would unlock add_user, set_permissions, export_definitions and the operations.']),
+      : [
+          '',
+          'The tag administrator would let you use add_user, set_permissions, export_definitions and the operations.',
+        ]),
   ].map(visible);
 }

@@ -106,7 +106,7 @@ function describeLosses(member: string, queues: readonly QueueLoss[], most: numb
   return [
     ...list('copy', `would lose all messages, because the only copy is on ${member}`),
     ...list('majority', `would be unavailable, because no majority of the replicas runs without ${member}`),
-    `To see how to keep them, run this while the node is up: ${commandToType('remove-node', ['plan', member])}`,
+    `To see how to keep these queues, start the node and run: ${commandToType('remove-node', ['plan', member])}`,
   ].join('\n');
 }
 

@@ -64,7 +64,10 @@ async function requireNoneLeft(api: ManagementApi, file: DefinedObjects, removed
   await requireAllBindings(api, file);
   const left = [
     ...spared.map(({ object, harm }) => `${objectText(object)}: ${harm.problem}. ${harm.remedy}`),
-    ...removable.map((object) => `${objectText(object)}: the server kept it, or a client has declared it again`),
+    ...removable.map(
+      (object) =>
+        `${objectText(object)}: the binding still exists, because the server did not delete it or a client has declared it again`,
+    ),
   ];
   if (left.length === 0) return;
   throw new CheckFailed(`${counted(left.length, 'stale binding')} could not be removed`, {

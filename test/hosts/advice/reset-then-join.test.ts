@@ -66,7 +66,7 @@ withLab('4.2', 'a node that joins after a reset', (lab) => {
   test('is not stopped if it joined unprepared, and the advice saves it', async ({ skip }) => {
     skip(!/^(3\.13|4\.[012])\./.test(lab().version), 'this version does not have the fault');
     const { node } = last();
-    expect(await joinWithoutEval()).toContain('was not prepared for the join');
+    expect(await joinWithoutEval()).toContain('could not be prepared for the join');
     const queues = { jobs: 'classic', orders: 'quorum', events: 'stream' };
     for (const [name, type] of Object.entries(queues)) await declareAndPublish(broker(), name, type, 300);
     const ownCommands = [
