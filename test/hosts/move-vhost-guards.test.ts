@@ -133,7 +133,7 @@ withLab('3.13', 'move-vhost from', (older) =>
       expect([await blue.serves(), await green.serves()]).toEqual([false, false]);
       for (const side of ['blue', 'green'])
         expect(await type(`-C ${side} health`, 2)).toMatch(/-C blue move-vhost abort/);
-      expect(await type('-C green move-vhost abort --yes', 69)).toContain('Only its source can go on');
+      expect(await type('-C green move-vhost abort --yes', 69)).toContain('Type the command for the source cluster instead');
       expect(await type(abort, 76)).toMatch(/got 50 messages back.*may now follow newer ones: orders/s);
       expect((await blue.numbers('orders')).slice(1)).toEqual(range(50));
       expect(await green.serves()).toBe(false);

@@ -98,7 +98,13 @@ export function checkRoom(
     const used = bytesIn(target);
     if (used === undefined || needed.bytes === undefined) {
       const problem = `queue ${name} has a limit of ${maxBytes} bytes, and the statistics do not show the size of the messages`;
-      return [riskOfLoss(options, problem, 'They appear within seconds, unless the statistics are disabled.')];
+      return [
+        riskOfLoss(
+          options,
+          problem,
+          'Try again in a few seconds. If the management statistics are disabled, the sizes stay unknown.',
+        ),
+      ];
     }
     if (used + needed.bytes > maxBytes) {
       const problem = `queue ${name} has room for ${counted(Math.max(0, maxBytes - used), 'byte')}, and the messages have up to ${needed.bytes}`;

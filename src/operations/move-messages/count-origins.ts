@@ -37,7 +37,10 @@ export async function countOrigins(
       'amqp-url': cluster.amqpUrl,
       'allow-message-loss': allowsLoss(options),
     });
-    const advice = fitting > 0 ? `Return them in parts: ${part}` : 'Move them with --to, which holds only one batch.';
+    const advice =
+      fitting > 0
+        ? `Return them in parts: ${part}`
+        : 'Move the messages with --to instead, which holds only one batch in memory.';
     return { memory: [blocker(problem, advice)] };
   };
   const guard = await MemoryGuard.open(cluster.api, vhost, queue);

@@ -178,7 +178,7 @@ export class MoveRun {
   }
 }
 
-export const countsPending = 'the queues have not published their new counts yet';
+export const countsPending = 'the management statistics do not have the new counts of the queues yet';
 
 export const checkHealth = (): string => `Check: ${commandToType('health')}`;
 

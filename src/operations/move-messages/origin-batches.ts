@@ -65,7 +65,7 @@ export async function returnToOrigins(run: MoveRun): Promise<void> {
   } catch (cause) {
     if (!(cause instanceof LowMemory)) throw cause;
     throw new CheckFailed(cause.message, {
-      hint: 'The messages that stay need this memory. Resume when more is free, or abort and use --to.',
+      hint: 'The broker needs this memory for the messages that cannot be returned. Resume when more memory is free, or abort and move the messages with --to.',
       cause,
     });
   } finally {

@@ -164,7 +164,7 @@ function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFac
   if (policy && !hasDefault) return `Remove delivery-limit from policy ${policy}, or from its operator policy.`;
   if (policy)
     return `Unless an operator policy sets it, raise the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: `delivery-limit=${highDeliveryLimit}` })}`;
-  if (!hasDefault || deliveryLimit !== 20) return 'Lift the limit in its operator policy.';
+  if (!hasDefault || deliveryLimit !== 20) return 'Remove delivery-limit from its operator policy.';
   const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);
   return `Raise the limit: ${commandToType('set_policy', [`${name}-delivery-limit`, pattern, `{"delivery-limit":${highDeliveryLimit}}`], { vhost, 'apply-to': 'queues' })}`;
 }

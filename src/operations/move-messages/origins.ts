@@ -50,7 +50,8 @@ export function originOf(message: Message, facts: OriginFacts): Origin | Stay {
   if (problem !== undefined) return { cause: problem };
   // A shovel restores no expiration.
   const to = origin.expiration === undefined ? origin.queue : undefined;
-  if (message.inexact !== undefined) return { cause: 'the AMQP client would change a property; --to keeps it', to };
+  if (message.inexact !== undefined)
+    return { cause: 'returning it would change one of its properties; a move with --to keeps them all', to };
   // The broker would close the channel.
   if ((message.properties.user_id ?? user.name) !== user.name && !user.tags.includes('impersonator'))
     return { cause: `user_id names another user, and ${user.name} lacks the tag impersonator`, to };
@@ -113,7 +114,7 @@ function namedOrigin(message: Message, facts: OriginFacts): Origin | Stay {
     deaths.some((one) => one.reason !== 'rejected' && next.includes(String(one.queue)));
   if (next.length > 0 && !isCycle && /^\d{1,11}$/.test(expiration)) return { ...death, expiration };
   return {
-    cause: `queue ${queue} may be a wait queue, and would not pass them on`,
+    cause: `queue ${queue} may be a delay queue, which would not pass them on to a consumer`,
     to: next.length === 1 ? next[0] : undefined,
   };
 }

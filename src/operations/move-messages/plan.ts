@@ -137,7 +137,8 @@ async function checkPlugin(
   cluster: Cluster,
   nodes: Awaited<ReturnType<typeof visibleNodes>>,
 ): Promise<readonly RunFinding[]> {
-  if (nodes === undefined) return [notChecked('it needs the tag monitoring to see whether rabbitmq_shovel is enabled')];
+  if (nodes === undefined)
+    return [notChecked('the user needs the tag monitoring to see whether rabbitmq_shovel is enabled')];
   if (missingPlugin({ nodes, settings: [] }, 'rabbitmq_shovel').length === 0) return [];
   // The statistics lack a plugin that was just enabled.
   return missingPlugin({ nodes, settings: await readSettings(cluster, nodes) }, 'rabbitmq_shovel');
@@ -157,7 +158,7 @@ function checkPair(source: QueueFacts, target: QueueFacts, mayLoseBinding: boole
       Boolean(source.sample?.consumers) &&
       blocker(
         `queue ${source.name} delivers only to its single active consumer`,
-        'Stop its consumers. The statistics show that within seconds.',
+        'Stop its consumers, wait a few seconds for the management statistics, and try again.',
       ),
     source.definition.durable &&
       !target.definition.durable &&
@@ -180,7 +181,13 @@ function checkCycle(options: RunOptions, target: QueueFacts, version: string): r
   )
     return [];
   const problem = `queue ${target.name} dead-letters its messages when they expire. RabbitMQ ${version} drops those that would return to a queue in which they have died, unless a consumer rejected them there`;
-  return [riskOfLoss(options, problem, 'Move dead letters straight to that queue, or use --to-origin.')];
+  return [
+    riskOfLoss(
+      options,
+      problem,
+      'Move the messages straight to the queue that should finally get them, or use --to-origin.',
+    ),
+  ];
 }
 
 async function checkShovelNode(
@@ -191,7 +198,8 @@ async function checkShovelNode(
 ): Promise<readonly RunFinding[]> {
   if ((await findShovelApi(cluster, vhost, source, target)) !== undefined) return [];
   const problem = `the shovels may run on the node of queue ${target.name}. If it fails, the last messages of queue ${source.name} can pass its delivery limit of ${source.deliveryLimit}`;
-  const advice = 'Ask another node with -n, as a user with the tag monitoring, or raise the limit.';
+  const advice =
+    'Select another node with -n, as a user with the tag monitoring, so that the shovels run there. Or raise the delivery-limit of the source.';
   return [{ level: 'warning', problem, advice }];
 }
 
@@ -199,8 +207,9 @@ async function checkShovelNode(
 function checkDeliveryLimit(options: RunOptions, source: QueueFacts, messages: number): readonly RunFinding[] {
   const { name, deliveryLimit: limit, counts } = source;
   if (!isLowLimit(limit)) return [];
-  const problem = `queue ${name} has a delivery limit of ${limit}, and each batch adds one delivery to as many messages behind it`;
-  if (limit < 3) return [riskOfLoss(options, problem, 'The queue could drop them. Raise or lift the limit first.')];
+  const problem = `queue ${name} has a delivery limit of ${limit}, and each batch also counts as one delivery for as many of the messages that follow it`;
+  if (limit < 3)
+    return [riskOfLoss(options, problem, 'The queue could drop those messages. Raise its delivery-limit first.')];
   const risk = `${problem}. The queue drops or dead-letters a message that passes the limit`;
   return messages < (counts?.ready ?? 0) || messages > prefetchFor(undefined)
     ? [{ level: 'warning', problem: risk }]

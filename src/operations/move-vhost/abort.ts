@@ -31,7 +31,7 @@ export async function planAbort(engine: Engine<VhostMovePlan>, openCluster: Open
   const { vhost, from, to, opened, counted: begun } = source.record;
   await askBothSides(source, openCluster, false);
   const course = opened
-    ? `${to} may serve ${vhost} already, so the move stands, and no message returns.`
+    ? `${to} may serve ${vhost} already, so an abort does not undo the move, and returns no message.`
     : begun
       ? `The messages that have moved to ${to} return to ${from}, which then opens.`
       : `No message has moved, and ${from} serves ${vhost}.`;
@@ -70,7 +70,7 @@ async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: b
   const isVouchedFor = allowsUnreachedNode(engine) || engine.plan.options.overrides.includes('lost-changes');
   if (answer === undefined && closed && !opened && !isCurrent && !isVouchedFor && (await mayBeOutdated(source)))
     throw refusal(
-      `${to} does not say whether it serves ${vhost}`,
+      `${to} does not report whether it already accepts clients in ${vhost}`,
       `The move had almost finished, and after a partition of ${from} its record can be outdated.`,
       {
         override: 'lost-changes',
@@ -123,7 +123,7 @@ export async function abortMove(source: Side, openCluster: OpenCluster, isCurren
       hint: lines(
         back,
         left !== '' && !opened && restText(to),
-        `If ${to} has the lock of this run when it returns: ${unlock}`,
+        `Once ${to} is reachable again, remove any leftover run lock there: ${unlock}`,
         !opened && reopeningText(source.record),
       ),
     };
@@ -132,9 +132,9 @@ export async function abortMove(source: Side, openCluster: OpenCluster, isCurren
 
 export const reopeningText = ({ vhost, from, to }: Pick<MoveRecord, 'vhost' | 'from' | 'to'>): string =>
   lines(
-    `${to} may still be closed. If other applications need ${vhost} there, first keep out each user of the applications that ${from} serves: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
+    `${to} may still be closed. If other applications need ${vhost} there, first revoke the permissions of each user whose application stays on ${from}: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
     `Then look up its limits: ${commandInCluster(to, 'list_vhost_limits', [], { vhost })}`,
-    `Add the others to this command, which replaces them all and opens it: ${openingCommand(to, vhost, {})}`,
+    `This command opens the virtual host by replacing all its limits, so add any limit besides max-connections to it: ${openingCommand(to, vhost, {})}`,
   );
 
 /** Names the users who can reach both sides once the target is open again. */
@@ -148,7 +148,7 @@ async function sharedUsersText(source: Side, target: Side): Promise<string | fal
     shared.length > 0 &&
     lines(
       `These users can connect to both clusters: ${joinNames(shared)}`,
-      `Revoke each that no application of ${to} needs: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
+      `Revoke the permissions of each user that no application on ${to} needs: ${commandInCluster(to, 'clear_permissions', ['USER'], { vhost })}`,
     )
   );
 }
@@ -183,7 +183,7 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
       await target.save({ hasRest: true });
       return { message: `${from} serves ${vhost}, but ${to} keeps some of its messages`, hint: restText(to) };
     }
-    const own = target.record.served && `${to} keeps its own clients out until the abort has ended.`;
+    const own = target.record.served && `${to} refuses its own clients too, until the abort has ended.`;
     throw Object.assign(error, { hint: lines(error.hint, own) });
   };
   const words = mustReturn

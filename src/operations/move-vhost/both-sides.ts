@@ -30,8 +30,8 @@ export async function openSource(engine: Engine<VhostMovePlan>): Promise<Side> {
 export const isTargetError = ({ from, to, vhost }: MoveRecord, action: string): CheckFailed =>
   new CheckFailed(`this cluster is ${to}, the target of the move of ${vhost}`, {
     hint: lines(
-      `Only its source can go on: ${commandInCluster(from, 'move-vhost', [action])}`,
-      `If that command leads here too, give ${from} an address that the switch of your applications does not change.`,
+      `Type the command for the source cluster instead: ${commandInCluster(from, 'move-vhost', [action])}`,
+      `If that command leads here too, give ${from} a URL in the config file that still reaches ${from} after the applications have switched.`,
       `If ${from} has no open run, this lock is left over, probably from a network partition that has healed. Remove it: ${commandInCluster(to, 'clear_global_parameter', ['rabbitctl_lock'])}`,
       `If the move had finished, then repeat it to open ${to}: ${commandInCluster(from, 'move-vhost', [], { vhost, to })}`,
     ),
@@ -107,7 +107,9 @@ export async function faultOf({ clock }: Engine, { api }: Cluster, name: string)
   const view = await withTimeLimit(clock, 3, readMemberView(api, { deadline: 3000 })).catch(asUnknown);
   const apart = view && [...view.missing, ...(view.split ?? [])];
   if (apart?.length === 0) return undefined;
-  const fault = apart ? `Nodes of ${name} are down or split off: ${joinNames(apart)}` : `${name} does not answer`;
+  const fault = apart
+    ? `Nodes of ${name} are down or in another partition: ${joinNames(apart)}`
+    : `${name} does not answer`;
   return `${fault}. For the remedy: ${commandInCluster(name, 'health')}`;
 }
 

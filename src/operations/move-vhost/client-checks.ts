@@ -46,7 +46,7 @@ export async function clientVerdicts(survey: MoveSurvey): Promise<readonly Verdi
   const present = about(
     levelOfMove(options),
     connections.filter((one) => one.vhost === vhost).map((one) => ({ name: connectionText(one) })),
-    `the move disconnects these clients of ${to}, and keeps them out of ${vhost} until it ends`,
+    `the move disconnects these clients of ${to}, and they cannot connect to ${vhost} until it ends`,
     `If they belong to a rehearsal, stop them, or they get the real messages of ${from}. If they belong to another application, it has the same downtime as the one that moves, and loses its exclusive and auto-delete queues.`,
   );
   return [
@@ -104,11 +104,15 @@ async function refusedClients({ options, ours, theirs, source, target }: MoveSur
       about(
         levelOfMove(options),
         hasFeature(source.version, 'connection_limit_of_streams') ? [] : speaking(/^stream/i),
-        `in RabbitMQ ${source.version} no limit keeps out the stream protocol, so these users could go on using ${from}`,
-        'Stop their applications for the move.',
+        `in RabbitMQ ${source.version} the limit max-connections does not apply to the stream protocol, so these users could go on using ${from}`,
+        'Stop their applications before the move.',
       ),
     ),
-    ...about('warning', speaking(/MQTT/), 'retained messages stay behind, and these users connect over MQTT'),
+    ...about(
+      'warning',
+      speaking(/MQTT/),
+      'the retained messages of MQTT are not moved, and these users connect over MQTT',
+    ),
     ...liftedBy('refused-clients', [
       ...groups.flatMap(({ level, problem, advice, names }) =>
         about(level === 'blocker' ? levelOfMove(options) : level, named(names), `on ${to}, ${problem}`, advice),

@@ -79,7 +79,7 @@ export async function clusterVerdicts(
     ...(bytes === undefined ? [notChecked('the size of some queues and of their messages is unknown')] : []),
   ];
   const fewer = `${theirs.name} has fewer nodes than ${ours.name}, so replicated queues may survive fewer failures`;
-  const tooLong = `the outage may last ${duration(seconds)}, and --max-outage aborts the move after ${options.maxOutage} s`;
+  const tooLong = `the downtime may last ${duration(seconds)}, and --max-outage aborts the move after ${options.maxOutage} s`;
   const isKnown = sides.every(({ nodes }) => nodes.every(({ disk_free }) => typeof disk_free === 'number'));
   return [
     ...toVerdicts(
@@ -112,7 +112,7 @@ export function leftoverVerdicts(
   const streams = filled.filter((queue) => queue.type === 'stream' && isKnown(queue));
   const areReal = earlier && (earlier.opened || earlier.hasRest || !earlier.ended);
   const advice = (action: string, command: string, [first]: readonly QueueFacts[]) => {
-    if (areReal) return 'An earlier move has left them, so they are real. Keep them.';
+    if (areReal) return 'An earlier move has left these messages there, so they are production messages. Keep them.';
     const words = `Only if a rehearsal has left them, ${action}: ${commandInCluster(to, command, [first?.name ?? ''], { vhost })}`;
     return judged ? withPermission(judged, words) : words;
   };
@@ -157,7 +157,7 @@ export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {
     ...toVerdicts(
       'messages',
       [...risks(survey), ...targetRisks(survey, survey.seconds)],
-      'the outage costs no message',
+      'no message is lost during the downtime',
     ),
     ...toVerdicts('left-behind', [...leftBehind(survey), ...outsideLinks(survey)], 'nothing stays behind'),
   ];
@@ -189,36 +189,36 @@ export function targetRisks(judged: Judged, seconds: number): readonly RunFindin
       ...about(
         level,
         lasting.filter(overflows),
-        `closing ${to} returns unacknowledged messages, which takes these queues of its own past their length limit`,
+        `closing ${to} returns unacknowledged messages, which makes these queues of ${to} exceed their length limit`,
         'Let their consumers shorten them, or raise the limit.',
       ),
       ...about(
         level,
         lasting.filter(hasFewDeliveries),
-        `closing ${to} returns unacknowledged messages, which these queues of its own drop or dead-letter at their delivery limit`,
-        'Raise the limit to 3 or more.',
+        `closing ${to} returns unacknowledged messages, which these queues of ${to} drop or dead-letter at their delivery limit`,
+        'Raise their delivery-limit to 3 or more.',
       ),
       ...about(
         level,
         leased.filter(isEnding),
-        `while ${to} is closed, a short pause of the run is enough for these queues of its own to expire with their messages`,
+        `these queues of ${to} have such a short x-expires that they can expire with their messages if the run pauses while ${to} is closed`,
         'Let their consumers empty them.',
       ),
     ]),
     ...about(
       'warning',
       leased.filter((queue) => !isEnding(queue)),
-      `these queues of ${to} expire with their messages if the run pauses, or their clients stay away, for longer than their lease`,
+      `these queues of ${to} expire with their messages if the run pauses, or their clients stay away, for longer than their x-expires`,
     ),
     ...about(
       'warning',
       lasting.filter((queue) => queue.messageTtl < likelyOutage(seconds) && !hasDeadLetters(queue)),
-      `while ${to} is closed, messages can expire in these queues of its own`,
+      `while ${to} is closed, messages can expire in these queues of ${to}`,
     ),
     ...about(
       'warning',
       queues.filter(isTemporary),
-      `closing ${to} deletes these exclusive and auto-delete queues of its own with their messages, and their clients must declare them again`,
+      `closing ${to} deletes these exclusive and auto-delete queues there with their messages, and their clients must declare them again`,
     ),
   ];
 }
@@ -242,14 +242,14 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
       ...about(
         level,
         where(overflows),
-        'the lock-out returns unacknowledged messages, which takes these queues past their length limit',
+        'disconnecting the consumers requeues their unacknowledged messages, which makes these queues exceed their length limit',
         'Let their consumers shorten them, or raise the limit.',
       ),
       ...about(
         level,
         where(hasFewDeliveries),
-        'the lock-out and each failed attempt return messages, which these queues drop or dead-letter at their delivery limit',
-        'Raise the limit to 3 or more.',
+        'disconnecting the consumers, and each failed attempt to move, requeues messages. These queues drop or dead-letter such messages at their delivery limit',
+        'Raise their delivery-limit to 3 or more.',
       ),
       ...about(
         level,
@@ -261,17 +261,17 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
     ...about(
       'warning',
       where((queue) => Number.isFinite(queue.expires) && !outlivesMessages(queue) && !isEnding(queue)),
-      'these queues expire with their messages if the run pauses, or their clients stay away, for longer than their lease',
+      'these queues expire with their messages if the run pauses, or their clients stay away, for longer than their x-expires',
     ),
     ...about(
       'warning',
       where((queue) => queue.messageTtl < soonMs && !hasDeadLetters(queue)),
-      'messages can expire during the outage in',
+      'messages can reach their TTL during the downtime in these queues',
     ),
     ...about(
       'warning',
       where((queue) => Number.isFinite(queue.messageTtl) && hasDeadLetters(queue)),
-      `the delay of a waiting message starts again on ${to} in`,
+      `the TTL of each waiting message starts again on ${to}, so these queues dead-letter their messages late`,
     ),
     ...about(
       'warning',
@@ -319,8 +319,8 @@ function leftBehind({ options, source, parameters }: MoveSurvey): readonly RunFi
     ...about(
       'warning',
       source.exchanges.filter(({ type }) => type === 'x-delayed-message'),
-      'these exchanges hold their delayed messages back',
-      `When their delays have passed, fetch them: ${commandInCluster(options.from, 'move-vhost', [], { vhost, to })}`,
+      'the messages that wait in these delayed-message exchanges are not moved',
+      `When their delays have passed, repeat the move to fetch them: ${commandInCluster(options.from, 'move-vhost', [], { vhost, to })}`,
     ),
     ...about(
       'warning',
@@ -344,8 +344,8 @@ function leftBehind({ options, source, parameters }: MoveSurvey): readonly RunFi
     ...about(
       levelOfMove(options),
       parameters.filter((one) => entersWithoutConnection(one, vhost)),
-      'no limit keeps out shovels with the protocol local',
-      'Delete them for the move.',
+      'the limit max-connections does not apply to shovels with the protocol local, so these would go on running during the move',
+      'Delete them before the move, and declare them again afterwards.',
     ),
   ];
 }
@@ -367,7 +367,7 @@ function outsideLinks({ options, ours, parameters, theirParameters, target }: Mo
     ...using(theirParameters, to, isOurs),
   ];
   const named = new Set(certain.map(({ name }) => name));
-  const advice = `Once ${to} serves, declare them again with its address. Until then, a shovel that reads from an exchange misses its messages.`;
+  const advice = `Once ${to} serves, declare them again with its address. Until then, a shovel whose source is an exchange misses what is published there.`;
   const known = new Set(linksIn(parameters, vhost).map(({ name }) => name));
   return [
     ...liftedBy(
@@ -382,7 +382,7 @@ function outsideLinks({ options, ours, parameters, theirParameters, target }: Mo
     ...about(
       'warning',
       using(others, from, () => true).filter(({ name }) => !named.has(name)),
-      `these shovels and upstreams use a virtual host ${vhost}, and stop if their host belongs to ${from}`,
+      `these shovels and upstreams use a virtual host ${vhost}, and stop if the host in their URI is a node of ${from}`,
       advice,
     ),
     ...about(

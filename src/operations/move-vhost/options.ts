@@ -54,7 +54,7 @@ export function vhostMoveOptionsOf(
       hint: 'Give --to with the name of a cluster in the config file.',
     });
   if (definitionsOnly && (hook ?? maxOutage) !== undefined)
-    throw new UsageError('--definitions-only has no outage, so it takes neither --hook-switch nor --max-outage');
+    throw new UsageError('--definitions-only causes no downtime, so it takes neither --hook-switch nor --max-outage');
   return {
     ...runOptionsOf('move-vhost', flags),
     ...switchHookOf(flags),

@@ -174,7 +174,9 @@ function details(survey: MoveSurvey, isRest: boolean, messages: number | undefin
   ];
   const amount = `${messages ? 'about ' : ''}${messagesText(messages)}${bytes ? `, ${sizeText(bytes)}` : ''}`;
   const outage =
-    messages === undefined ? 'unknown' : `about ${duration(Math.ceil(seconds))}, and the time that your switch takes`;
+    messages === undefined
+      ? 'unknown'
+      : `about ${duration(Math.ceil(seconds))}, plus the time that you need to switch the applications`;
   return [
     `  virtual host  ${visible(options.vhost)}`,
     `  from          ${side(ours, survey.source.version)}`,

@@ -91,7 +91,7 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     source.warn(
       isOpen
         ? `no message has moved, and ${source.name} serves again`
-        : `clients are kept out of ${vhost} on both clusters until you resume or abort this run`,
+        : `clients cannot connect to ${vhost} on either cluster until you resume or abort this run`,
     );
     throw error;
   }
@@ -101,7 +101,7 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
 async function letOwnClientsIn(target: Side | undefined): Promise<void> {
   if (target === undefined) return;
   const warn = (error: unknown) =>
-    asUnknown(error) ?? target.warn(`${target.name} keeps its own clients out until you resume or abort this run`);
+    asUnknown(error) ?? target.warn(`${target.name} refuses its own clients too, until you resume or abort this run`);
   await withTimeLimit(target.engine.clock, 5, openAsBefore(target)).catch(warn);
 }
 

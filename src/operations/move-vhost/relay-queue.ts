@@ -146,7 +146,7 @@ function refuseInexact(delivery: Delivery, losesProperties: boolean, accept: Acc
   const isConverted = losesProperties && isFromAmqp10(delivery);
   if (delivery.inexact === undefined && !isConverted) return;
   const reason = delivery.inexact?.reasons.join('; ') ?? `it came over AMQP 1.0, and its copy lacks ${amqp10Losses}`;
-  throw new CheckFailed(`the next one cannot be copied exactly: ${reason}`, {
+  throw new CheckFailed(`the next message cannot be copied exactly: ${reason}`, {
     ...(hasBinaryCorrelation(delivery) && {
       hint: 'That is binary correlation data, as of MQTT 5, and a copy arrives without it. To keep it, abort, and let the consumers empty this queue before you move again.',
     }),

@@ -96,7 +96,7 @@ export class Side extends StateWork implements VhostRun {
     const records = await readRecords(this.api, [...members, ...peers]);
     if (records.some((one) => one.run === run && one.role !== role))
       throw new CheckFailed(`the address of ${this.name} leads to the other cluster of this move`, {
-        hint: 'In the config file, give each cluster an address that the switch of your applications does not change.',
+        hint: 'In the config file, give each cluster a URL that still reaches that cluster after the applications have switched.',
       });
     return records.filter((one) => one.vhost !== vhost);
   }
@@ -191,7 +191,10 @@ export class Side extends StateWork implements VhostRun {
       } catch (cause) {
         if (!(cause instanceof NotPermitted)) throw cause;
         const problem = `${this.name} refused an AMQP connection of the temporary user ${login.username} to ${vhost}`;
-        const hint = lines('The move needs the internal user database, and room for 4 connections.', cause.hint);
+        const hint = lines(
+          'The move needs the internal authentication backend (auth_backends), and connection limits that allow 4 more connections.',
+          cause.hint,
+        );
         if (++refusals > 5) throw new NotPermitted(problem, { hint, cause });
         await clock.sleep(500, signal);
       }

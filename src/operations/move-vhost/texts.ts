@@ -8,7 +8,8 @@ export const vhostMoveTexts: RunTexts<VhostMovePlan> = {
     if (definitionsOnly) return `No message moves, and ${from} goes on serving.`;
     if (vhostMove?.isRest) return `${to} goes on serving, and ${from} stays closed.`;
     const hook = options.hookSwitch ? ', runs your hook' : '';
-    const limit = maxOutage === undefined ? '' : ` After ${maxOutage} s of outage, or a failure, it aborts by itself.`;
+    const limit =
+      maxOutage === undefined ? '' : ` After ${maxOutage} s of downtime, or a failure, it aborts by itself.`;
     return `The run closes the virtual host on both clusters, moves the messages${hook}, and opens it on ${to}. A message leaves ${from} only after ${to} has confirmed it, so a fault can duplicate messages. Until ${to} opens, abort returns them.${limit}`;
   },
   question({ options, vhostMove }) {
@@ -28,7 +29,7 @@ export const stayingText = ({ options, vhostMove }: VhostMovePlan): string | und
   `The messages of these queues and streams stay on ${moveOptionsOf(options).from}: ${vhostMove.staying}`;
 
 export const duplicatesText = (count: number): string =>
-  `Up to ${counted(count, 'message')} may be there twice, and consumers cannot tell by the flag redelivered.`;
+  `Up to ${counted(count, 'message')} may be there twice. The duplicates are not marked as redelivered.`;
 
 /** What the operator must do once the target serves. */
 export function nextSteps({ options, vhostMove }: VhostMovePlan): readonly string[] {

@@ -35,7 +35,7 @@ test('the messages that an abort has left are not offered for a purge', () => {
   const advice = (record: object) =>
     leftoverVerdicts(names, [{ name: 'orders', type: 'classic' } as QueueFacts], record as MoveRecord)[0]?.advice;
   expect(advice({ ended: true })).toContain('purge_queue');
-  expect(advice({ ended: true, hasRest: true })).toContain('they are real');
+  expect(advice({ ended: true, hasRest: true })).toContain('they are production messages');
 });
 
 test.each([
