@@ -128,12 +128,14 @@ withLab('3.13', 'move-vhost from', (older) =>
       const { blue, green, type, expectClean } = await open();
       await blue.fill('orders', 50);
       await blue.use((channel) => channel.sendToQueue('orders', Buffer.alloc(17 * 2 ** 20, '7')));
-      expect(await type(there, 75)).toMatch(/kept out.*keeps its other messages on blue.*larger than/s);
+      expect(await type(there, 75)).toMatch(/cannot connect.*keeps its other messages on blue.*larger than/s);
       await type(resume, 75);
       expect([await blue.serves(), await green.serves()]).toEqual([false, false]);
       for (const side of ['blue', 'green'])
         expect(await type(`-C ${side} health`, 2)).toMatch(/-C blue move-vhost abort/);
-      expect(await type('-C green move-vhost abort --yes', 69)).toContain('Type the command for the source cluster instead');
+      expect(await type('-C green move-vhost abort --yes', 69)).toContain(
+        'Type the command for the source cluster instead',
+      );
       expect(await type(abort, 76)).toMatch(/got 50 messages back.*may now follow newer ones: orders/s);
       expect((await blue.numbers('orders')).slice(1)).toEqual(range(50));
       expect(await green.serves()).toBe(false);
@@ -145,11 +147,11 @@ withLab('3.13', 'move-vhost from', (older) =>
       const { blue, green, type, killAtWrite } = scene;
       await blue.fill('orders', 3000, { 'x-queue-type': 'quorum' });
       const words = await type(`${there} --max-outage 20 --hook-switch ${hookIn(scene, 'exec sleep 600')}`, 76);
-      expect(words).toMatch(/outage has reached 20 s; blue serves .* got 3000 messages back.*Your hook has run/s);
+      expect(words).toMatch(/downtime has reached 20 s; blue serves .* got 3000 messages back.*Your hook has run/s);
       expect((await killAtWrite(`${there} --max-outage 5`, 4)).code).toBe(null);
       await toolSays(green.host, 'set_disk_free_limit', '100000GB');
       const held = await killAtWrite(resume, 0).finally(() => toolSays(green.host, 'set_disk_free_limit', '50MB'));
-      expect(held).toMatchObject({ code: 76, output: expect.stringContaining('outage has reached 5.0 s') });
+      expect(held).toMatchObject({ code: 76, output: expect.stringContaining('downtime has reached 5.0 s') });
       // A batch has several consumers, and a quorum queue takes their messages back in any order of these.
       expect((await blue.numbers('orders')).toSorted((one, other) => one - other).join()).toBe(range(3000).join());
       await until(

@@ -77,7 +77,9 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     const isOpen = counted === undefined && hook === undefined && (await reopen().catch(asUnknown));
     // A paused run has no process that could watch the time.
     if (maxOutage !== undefined && !engine.signal.aborted && hook !== 'done') {
-      const cause = timeUp.signal.aborted ? `the outage has reached ${duration(maxOutage)}` : (error as Error).message;
+      const cause = timeUp.signal.aborted
+        ? `the downtime has reached ${duration(maxOutage)}`
+        : (error as Error).message;
       source.warn(`aborting, because ${cause}`);
       const words = await abortMove(await openSource(engine), openCluster, target !== undefined).catch((failure) => {
         // A pause would offer that for `resume`, which refuses a run that is partly aborted.
