@@ -7,6 +7,7 @@ import { counted } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
 import { joinFirst } from '../text/first-few.js';
+import { type IdleKey, idleKeys } from './idle-keys.js';
 
 /** All policies of one kind in a virtual host. */
 export interface PolicyChange {
@@ -33,6 +34,8 @@ export interface Effect {
   /** The policies that they have now and would have. */
   readonly old?: Policy | undefined;
   readonly next?: Policy | undefined;
+  /** The keys of the changed policy that would have no effect, for each name. */
+  readonly idle?: (IdleKey & { readonly name: string })[];
 }
 
 interface Target extends PolicyTarget {
@@ -65,7 +68,10 @@ export async function findEffects(api: ManagementApi, change: PolicyChange, vers
     const effect = effectOn(target, change, others, version);
     if (effect === undefined) continue;
     const key = `${effect.kind} ${effect.text}`;
-    if (effects.get(key)?.names.push(target.name) === undefined) effects.set(key, effect);
+    const same = effects.get(key);
+    if (same === undefined) effects.set(key, effect);
+    same?.names.push(target.name);
+    same?.idle?.push(...(effect.idle ?? []));
   }
   return [...effects.values()];
 }
@@ -122,11 +128,26 @@ function effectOn(
   const text = `${outcome}${loss}${reasons.length === 0 ? '' : `, because ${reasons.join(', and ')}`}`;
   const lost = Object.fromEntries(lostKeys.map((key) => [key, old?.definition?.[key]]));
   const displaces = kind === 'queue' && had[0]?.name !== winners[0]?.name;
-  return { kind, names, text, lost, switches, displaces, isReached, old, next };
+  const idle = isReached ? idleKeys(next, target, version).map((one) => ({ ...one, name: target.name })) : [];
+  return { kind, names, text, lost, switches, displaces, isReached, old, next, idle };
 }
 
 /** `2 queues in shop (orders, audit)`. */
-export const subjectOf = ({ kind, names }: Effect, vhost: string, shown = 5): string =>
+export const subjectOf = ({ kind, names }: Pick<Effect, 'kind' | 'names'>, vhost: string, shown = 5): string =>
   `${counted(names.length, kind)} in ${vhost} (${visible(joinFirst(names, shown))})`;
+
+/** One warning for each key and reason. `keys` limits the warnings to those keys. */
+export function idleKeyLines(effects: readonly Effect[], vhost: string, keys?: readonly string[]): readonly string[] {
+  const groups = new Map<string, IdleKey & Pick<Effect, 'kind' | 'names'>>();
+  for (const { kind, idle = [] } of effects)
+    for (const { key, reason, name } of idle) {
+      if (keys?.includes(key) === false) continue;
+      const id = `${kind} ${key} ${reason}`;
+      if (groups.get(id)?.names.push(name) === undefined) groups.set(id, { key, reason, kind, names: [name] });
+    }
+  return [...groups.values()].map(
+    (one) => `Warning: ${one.key} would have no effect on ${subjectOf(one, vhost, 20)}: ${visible(one.reason)}.`,
+  );
+}
 
 export const losesKeys = ({ lost }: Effect): boolean => Object.keys(lost).length > 0;

@@ -13,7 +13,7 @@ import { nearestPolicyKey, policyKeys } from '../versions/refusals/accepted-keys
 import { findRefusals } from '../versions/refusals/refusals.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';
-import { type Effect, findEffects, subjectOf } from './policy-effects.js';
+import { type Effect, findEffects, idleKeyLines, subjectOf } from './policy-effects.js';
 import { judgePolicyWrites, type Loss } from './policy-losses.js';
 
 export interface PolicyEdit {
@@ -85,7 +85,10 @@ export async function planPolicyUpdates(
     const change = { vhost, kind: edit.kind, before, after };
     // Other values alone change neither who has a policy nor its keys.
     const isReshaped = after.some((policy, at) => shapeOf(policy) !== shapeOf(before[at] ?? policy));
-    for (const effect of isReshaped ? await findEffects(api, change, rabbitmq) : []) {
+    const found = isReshaped || edit.set.length > 0 ? await findEffects(api, change, rabbitmq) : [];
+    const keys = edit.set.map(([key]) => key);
+    for (const line of idleKeyLines(found, vhost, keys)) note(visible(line));
+    for (const effect of isReshaped ? found : []) {
       if (effect.switches === false && !('dead-letter-exchange' in effect.lost)) continue;
       effects.push(effect);
       note(visible(`Warning: ${subjectOf(effect, vhost)} ${effect.text}.`));

@@ -7,7 +7,7 @@ import { asUnknown } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
-import { type Effect, findEffects, losesKeys, type PolicyChange, subjectOf } from './policy-effects.js';
+import { type Effect, findEffects, idleKeyLines, losesKeys, type PolicyChange, subjectOf } from './policy-effects.js';
 import { describeLosses, judgePolicyWrites } from './policy-losses.js';
 
 export interface PolicyContext {
@@ -47,6 +47,7 @@ async function previewLines(context: PolicyContext, kind: PolicyKind, policy?: P
     ...(policy !== undefined && effects.some(losesKeys)
       ? ['Only one policy applies to an object, so it must have all keys that are needed.']
       : []),
+    ...idleKeyLines(effects, flags.vhost),
     ...(isIdle ? [`Warning: ${subject} would apply to nothing that exists in ${flags.vhost}.`] : []),
     ...(policy === undefined && effects.length === 0 ? [`Nothing in ${flags.vhost} would lose a key.`] : []),
     ...(losses.length > 0 ? describeLosses(losses, losses.length) : []),

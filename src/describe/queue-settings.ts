@@ -4,8 +4,7 @@ import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.js';
 import { currentPolicy, withDefaults } from '../queues/quorum/policies.js';
 import { mergeDefinitions } from '../queues/quorum/settings.js';
 import { deliveryLimitOf } from '../queues/rules/delivery-limit.js';
-import type { VhostPolicies } from '../queues/rules/policy.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { policyWins, type VhostPolicies } from '../queues/rules/policy.js';
 import { policyKeys } from '../versions/refusals/accepted-keys.js';
 import type { Gaps } from './gaps.js';
 
@@ -75,14 +74,4 @@ export function explainSettings(queue: Queue, all: VhostPolicies, version: strin
     settings: [...given, ...implied].toSorted((one, other) => (one.key < other.key ? -1 : 1)),
     policies: [...user.rows, ...operator.rows],
   };
-}
-
-/** Whether a policy outranks an argument: the calls of args_policy_lookup in each queue type (3.12.13 to 4.3.5). */
-function policyWins(key: string, policy: unknown, argument: unknown, type: string, version: string): boolean {
-  const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value));
-  if (/-locator$|^member-placement-tag$/.test(key)) return true;
-  if (type === 'stream' && key !== 'consumer-timeout') return true;
-  if (type === 'quorum' && ['overflow', 'delayed-retry-type'].includes(key)) return true;
-  if (type === 'quorum' && key === 'expires' && hasFeature(version, 'quorum_expires_of_policy_wins')) return true;
-  return /^(max-|delayed-retry-)|(-ttl|-timeout|-limit|expires)$/.test(key) && limit(policy) < limit(argument);
 }

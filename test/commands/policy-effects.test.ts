@@ -64,6 +64,22 @@ describe('a dry run', () => {
     expect(await said({}, { 'GET queues/%2F': queues })).not.toContain('lose');
   });
 
+  it.each([
+    ['classic', 'dead-letter-exchange', 'dlx', 'own', 'the argument x-dead-letter-exchange = "own" overrides it'],
+    ['classic', 'max-length', 100, 10, 'the argument x-max-length = 10 overrides it'],
+    ['classic', 'max-length', 5, 10, undefined],
+    ['classic', 'max-length', 10, 10, undefined],
+    ['quorum', 'overflow', 'drop-head', 'reject-publish', undefined],
+    ['stream', 'max-length-bytes', 100, 10, undefined],
+    ['stream', 'stream-max-segment-size-bytes', 100, undefined, 'an existing stream keeps the segment size'],
+    ['stream', 'stream-max-segment-size-bytes', 100, 100, undefined],
+  ])('says whether a %s queue ignores %s = %j beside the argument %j', async (type, key, value, argument, reason) => {
+    const queues = ['orders', 'ordered'].map((name) => ({ name, type, arguments: { [`x-${key}`]: argument } }));
+    const text = await said({ definition: { [key]: value } }, { 'GET queues/%2F': queues });
+    if (reason === undefined) expect(text).not.toContain('no effect');
+    else expect(text).toContain(`${key} would have no effect on 2 queues in / (orders, ordered): ${reason}`);
+  });
+
   it('names an exchange that loses its alternate exchange', async () => {
     const answers = {
       'GET policies/%2F': [{ ...keepDead, definition: { 'alternate-exchange': 'rest' } }],

@@ -3,6 +3,7 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
 import { currentPolicy, withDefaults } from '../quorum/policies.js';
 import { mergeDefinitions, type Settings } from '../quorum/settings.js';
@@ -40,4 +41,14 @@ export const limitOf = (key: string, args: Settings = {}, policy: Settings = {})
 export function deadLetterRoute(args: Settings = {}, policy: Settings = {}) {
   const read = (key: string) => (args[`x-dead-letter-${key}`] ?? policy[`dead-letter-${key}`]) as string | undefined;
   return { exchange: read('exchange'), routingKey: read('routing-key') };
+}
+
+/** Whether a policy outranks an argument: the calls of args_policy_lookup in each queue type (3.12.13 to 4.3.5). */
+export function policyWins(key: string, policy: unknown, argument: unknown, type: string, version: string): boolean {
+  const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value));
+  if (/-locator$|^member-placement-tag$/.test(key)) return true;
+  if (type === 'stream' && key !== 'consumer-timeout') return true;
+  if (type === 'quorum' && ['overflow', 'delayed-retry-type'].includes(key)) return true;
+  if (type === 'quorum' && key === 'expires' && hasFeature(version, 'quorum_expires_of_policy_wins')) return true;
+  return /^(max-|delayed-retry-)|(-ttl|-timeout|-limit|expires)$/.test(key) && limit(policy) < limit(argument);
 }
