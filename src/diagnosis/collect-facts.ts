@@ -165,6 +165,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
   const exitReason = probe.result === 'exit-code' ? reasonInLog(log) : undefined;
   const bootFailure = hasBootFailed ? explainFailedBoot(log).reason : exitReason;
   const damaged = hasBootFailed ? damagedDataIn(log) : undefined;
+  const [packageChange] = bootFailure === undefined ? [] : all('package-change');
   const staleName = staleNameIn(name, identity.stdout);
   return {
     service: probe.service,
@@ -181,6 +182,7 @@ async function readMachine(node: Node): Promise<MachineFacts> {
     ...(lastLogged !== undefined && { lastLogged }),
     ...(probe.bootLoop && { bootLoop: true }),
     ...(bootFailure !== undefined && { bootFailure }),
+    ...(packageChange !== undefined && { packageChange }),
     ...(damaged !== undefined && all('raft').includes(damaged) && { damaged }),
     ...(stopped.givenUp && { givenUp: stopped.givenUp }),
     ...(lock?.kind === 'repair-node' && { repair: lock }),

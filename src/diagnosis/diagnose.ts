@@ -1,3 +1,4 @@
+import { disabledFlags } from '../checks/facts/boot-failures.js';
 import { isStrayId } from '../checks/nodes/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority } from '../checks/nodes/lost-majority.js';
 import { headOf, hostOf, shortHost } from '../config/addresses.js';
@@ -220,6 +221,8 @@ function diagnoseProcess(scene: Scene): Incident {
     return down.applicationStopped(node);
   if (machine?.staleName && runtime === undefined && ['activating', 'failed'].includes(machine.service))
     return down.staleName(node, machine.staleName);
+  if (machine?.bootFailure === disabledFlags)
+    return down.upgradedWithoutFlags(node, machine, peers !== undefined || ownMembers(node).length === 1);
   if (machine?.bootLoop) return down.bootFailure(node, machine);
   if (machine?.bootFailure !== undefined || (machine?.lastLogged === 'failed' && machine.service !== 'inactive'))
     return down.bootFailure(node, machine);

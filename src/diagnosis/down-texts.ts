@@ -1,9 +1,11 @@
 // The problem, the evidence and the advice for a node that is stopped, waits, or fails to boot.
 
+import { disabledFlags } from '../checks/facts/boot-failures.js';
 import type { DeadContainer } from '../checks/machine/container.js';
 import type { StaleName } from '../checks/machine/own-name.js';
 import { goneForGoodAdvice } from '../checks/nodes/lost-majority.js';
 import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
+import { downgradeAdvice, previousImageAdvice } from './disabled-flags.js';
 import type { MachineFacts, NodeFacts } from './facts.js';
 import type { Incident } from './incident.js';
 import { and, type Names, networkAdvice, subject } from './phrases.js';
@@ -58,6 +60,15 @@ export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop
   advice: `See its log: ${commandToType('doctor', [name])}\n${containerOfNode(name)?.engine.scheduler ? 'Correct the cause. Kubernetes then starts it.' : startAdvice(name, 'Correct the cause, then start it')}`,
 });
 
+export function upgradedWithoutFlags(node: NodeFacts, machine: MachineFacts, hasCluster: boolean): Incident {
+  const { name } = node;
+  const start = hasCluster
+    ? startAdvice(name, 'Start the node')
+    : `Do the same on the other nodes that were upgraded, and start them: ${commandToType('start-cluster')}`;
+  const advice = containerOfNode(name) ? previousImageAdvice() : downgradeAdvice(name, machine, start);
+  return { ...bootFailure(node, machine), advice, overridesChecks: true };
+}
+
 export const staleName = ({ name }: NodeFacts, { problem, advice }: StaleName): Incident => ({
   node: name,
   cause: 'boot-failure',
@@ -68,6 +79,8 @@ export const staleName = ({ name }: NodeFacts, { problem, advice }: StaleName): 
 
 export function deadContainer({ name }: NodeFacts, { phase, problem, reason, advice }: DeadContainer): Incident {
   const incident = { node: name, problem: `is down: its ${problem}`, reason, evidence: [], advice };
+  if (reason === disabledFlags)
+    return { ...incident, cause: 'boot-failure', advice: previousImageAdvice(), overridesChecks: true };
   if (phase === 'failed' || phase === 'blocked') return { ...incident, cause: 'boot-failure' };
   if (phase === 'starting') return { ...incident, cause: 'starting' };
   // `health` keeps its own message for a stopped node.

@@ -53,6 +53,8 @@ export interface MachineFacts {
   readonly lastLogged?: 'started' | 'failed' | 'waiting' | 'paused';
   /** Why the last boot failed, if the log shows it. */
   readonly bootFailure?: string;
+  /** The line of apt's history that last changed the version of RabbitMQ. Kept only after a failed boot. */
+  readonly packageChange?: string;
   /** The last boot failed, and systemd is trying again. */
   readonly bootLoop?: boolean;
   /** The directory of the Raft data that the last boot found damaged. */

@@ -40,6 +40,8 @@ export interface Incident extends Omit<Finding<string>, 'level'> {
   readonly advice: string;
   /** Absent if a person must act, or if the evidence is unclear. */
   readonly remedy?: Remedy;
+  /** The checks of its machine name the cause too, but their advice would not help. */
+  readonly overridesChecks?: true;
   /** A start would fail, start another node, or split the cluster. */
   readonly forbidsStart?: true;
 }

@@ -6,11 +6,14 @@ import { concernsCluster, explanation, type Incident } from '../diagnosis/incide
 import { CliError, Interrupted } from '../errors.js';
 
 /** These checks see only symptoms of an incident. Their advice, such as to start the node, would contradict it. */
-const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login'];
+const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login', 'version'];
 
 /** Puts a node's incident before its checks, unless the checks of its machine already name the cause. */
 export function withIncident(examined: ExaminedNode, incident: Incident | undefined, isAlone = false): ExaminedNode {
-  if (incident === undefined || !(concernsCluster(incident) || incident.cause === 'application-stopped'))
+  if (
+    incident === undefined ||
+    !(concernsCluster(incident) || incident.overridesChecks || incident.cause === 'application-stopped')
+  )
     return examined;
   const own: Branch = {
     title: 'its place in the cluster',

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { disabledFlags } from '../../src/checks/facts/boot-failures.js';
 import { damagedDataIn } from '../../src/diagnosis/damaged-data.js';
 import { diagnose as diagnoseWithCommands } from '../../src/diagnosis/diagnose.js';
 import type { DataFacts, NodeFacts } from '../../src/diagnosis/facts.js';
@@ -264,5 +265,34 @@ describe.each(['3.13.7', '4.2.5'])('a lost majority on %s', (version) => {
     expect(diagnose(mq1, facts)).toMatchObject({ cause: 'given-up', forbidsStart: true, remedy: 'rejoin' });
     expect(diagnose(mq1, change(facts, mq1, withoutSsh))).not.toHaveProperty('remedy');
     expect(diagnose(mq1, change(facts, mq1, withData({ clusterIds: ['other'] })))?.cause).not.toBe('given-up');
+  });
+});
+
+describe('a node that was upgraded while a required feature flag was off', () => {
+  const adviceAfter = (packageChange?: string) => {
+    const machine = { service: 'failed', bootFailure: disabledFlags, packageChange };
+    const facts = change(
+      recorded('3.13.7-even-partition'),
+      mq3,
+      (node) => ({ ...node, machine: { ...node.machine, ...machine } }) as NodeFacts,
+    );
+    return diagnose(mq3, facts)?.advice;
+  };
+
+  it('gets the old packages, a start, the flags and the upgrade, in this order', () => {
+    const history =
+      'Upgrade: libc6:amd64 (2.36-8, 2.36-9), erlang-base:amd64 (1:26.2.5-1, 1:27.3-1), rabbitmq-server:amd64 (3.13.7-1, 4.2.5-1)';
+    expect(adviceAfter(history)).toMatch(
+      /held-packages erlang-base=1:26.2.5-1 rabbitmq-server=3.13.7-1\n.*start-node rabbit@mq3\n.*enable_feature_flag all\n.*rolling-upgrade --to 4.2.5$/,
+    );
+  });
+
+  it('is not told to install a package again after the downgrade', () => {
+    const advice = adviceAfter('Downgrade: rabbitmq-server:amd64 (4.2.5-1, 3.13.7-1)');
+    expect(advice).toMatch(/downgraded to 3.13.7-1.\n.*start-node.*\n.*\n.*--to 4.2.5$/);
+  });
+
+  it('gets the same steps without a history of apt', () => {
+    expect(adviceAfter()).toMatch(/that the node ran before.*start-node.*enable_feature_flag all.*--to VERSION$/s);
   });
 });

@@ -68,6 +68,8 @@ function firstReason(text: string): string | undefined {
   return undefined;
 }
 
+export const disabledFlags = 'feature flags that this version requires are disabled';
+
 /** Log patterns that explain a boot failure, most informative first. `$1` stands for a group of the pattern. */
 const bootFailures: readonly (readonly [RegExp, string])[] = [
   [
@@ -123,7 +125,7 @@ const bootFailures: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /required feature flag not enabled|disabled_required_feature_flag|failed_to_initialize_feature_flags_registry/i,
-    'feature flags that this version requires are disabled',
+    disabledFlags,
   ],
   [
     /Applying definitions from file at '(.+)'\n(?:(?!.*(?:Applying definitions|Ready to start client)).*\n){0,50}?.*"ha-.*not recognised policy settings/,

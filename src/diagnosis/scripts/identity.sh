@@ -14,6 +14,8 @@ for name in "$(hostname)" "$(hostname -s 2>/dev/null)" "$(hostname -f 2>/dev/nul
 echo "named $(path_in_settings NODENAME '')"
 find_cookie
 printf '%s\n' "cookie $cookie_hash" "cookie-setting $cookie_setting"
+{ gzip -dc /var/log/apt/history.log.1.gz; cat /var/log/apt/history.log; } 2>/dev/null |
+  grep -E '^(Up|Down)grade:.* rabbitmq-server:' | sed -n '$s/^/package-change /p'
 # The runtime parameter internal_cluster_id is plain text in Mnesia's tables and logs, and in Khepri's Raft files.
 ids=$(timeout 20 grep -rhaos 'rabbitmq-cluster-id-[A-Za-z0-9_-]\{22\}' -- \
   "$data"/rabbit_runtime_parameters.* "$data"/*.LOG "$data/coordination")
