@@ -37,7 +37,7 @@ withOwnLab({ suite: 'trixie', hosts: 5, prefix: 'scfive' }, 'a large cluster', (
     });
     expect(ran.code, toldBy(ran)).toBe(0);
     expect(ran.events.filter(({ event }) => event === 'node-done')).toHaveLength(5);
-    expect(ran.stdout).not.toContain('messages, down from');
+    expect(ran.stdout).not.toContain('the durable queues held');
     const ask = asAdministrator(lab(), lab().hosts[0] as LabHost);
     const haveMessages = async () => {
       const queues = (await ask('GET', 'queues/shop?disable_stats=true&enable_queue_totals=true')) as Queue[];

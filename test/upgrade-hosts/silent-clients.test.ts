@@ -149,10 +149,12 @@ withLab('trixie', 'applications that stand still', (lab) => {
       'change-queue jobs -p flows --set x-max-length=5000 --yes --state-timeout watch-clients=15',
       75,
     );
-    expect(paused).toMatch(/before the lock-out of flows do not flow again:\n +user crashed .*\n +queue jobs .*\n\n/);
+    expect(paused).toMatch(
+      /before the lock-out of flows, which began at [\d:]+, do not flow again:\n +user crashed .*\n +queue jobs .*\n\n/,
+    );
     clients.start('crashed', ({ channel, every }) => every(500, () => channel.sendToQueue('jobs', message)), {
       host: 0,
     });
-    expect(await type('change-queue resume --yes')).toMatch(/user crashed .* was silent for about .*, and is back/);
+    expect(await type('change-queue resume --yes')).toMatch(/user crashed .* is back since .* silent for about/);
   });
 });

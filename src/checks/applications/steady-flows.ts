@@ -31,6 +31,10 @@ export interface WatchedFlow extends FlowName {
   readonly lastAt: number;
   /** The sum of the silences that have ended. */
   readonly silentMs: number;
+  /** The end of the last of them. */
+  readonly backAt?: number | undefined;
+  /** For `consume`: since when it has had messages to take, and has taken none. */
+  readonly dueAt?: number | undefined;
   /** The queue may end with its process, and the flows of its user then stand in. */
   readonly mayChangeName?: boolean;
   /** A consumer works off messages that no steady flow replaces. */
@@ -186,16 +190,35 @@ const quietMs = ({ pace }: WatchedFlow, lagMs: number): number => lagMs + Math.m
 export const isMoving = (flow: WatchedFlow, { until }: Measurement, lagMs: number): boolean =>
   flow.lastAt >= until - quietMs(flow, lagMs);
 
-/** Adds a measurement to what is known about a flow. */
-export function followFlow(flow: WatchedFlow, { flows, stepMs }: Measurement, lagMs: number): WatchedFlow {
-  let { lastAt, silentMs } = flow;
-  for (const time of flows.get(keyOf(flow))?.times ?? []) {
+/** Adds a measurement to what is known about a flow. The one before went up to `lookedAt`. */
+export function followFlow(
+  flow: WatchedFlow,
+  { flows, stepMs }: Measurement,
+  lagMs: number,
+  lookedAt = 0,
+): WatchedFlow {
+  const { times = [], feed, hasMessages } = flows.get(keyOf(flow)) ?? {};
+  let { lastAt, silentMs, backAt, dueAt } = flow;
+  // The last message that a consumer took may show in the feed after it shows as taken.
+  const fedSince = () => {
+    const fedAt = feed?.times.find((time) => time > lastAt + lagMs);
+    return fedAt === undefined ? undefined : fedAt <= lastAt + quietMs(flow, lagMs) + stepMs ? lastAt : fedAt;
+  };
+  for (const time of times.filter((one) => one > flow.lastAt)) {
+    const hadWork = flow.direction === 'publish' || flow.isBacklog || (flow.status && lastAt === flow.lastAt);
+    const from = dueAt ?? (hadWork ? lastAt : (fedSince() ?? time));
     // A node takes its samples along when it stops, so a client that moves at once leaves a gap too.
-    if (time - lastAt > quietMs(flow, lagMs) + stepMs + 10_000) silentMs += time - lastAt - lagMs / 2;
-    lastAt = Math.max(lastAt, time);
+    if (time - from > quietMs(flow, lagMs) + stepMs + 10_000)
+      [silentMs, backAt] = [silentMs + time - from - lagMs / 2, time];
+    [lastAt, dueAt] = [time, undefined];
   }
-  return { ...flow, lastAt, silentMs };
+  const waitingSince = hasMessages ? Math.max(lastAt, lookedAt - lagMs) : undefined;
+  const isUnfed = hasMessages === false && fedSince() === undefined;
+  return { ...flow, lastAt, silentMs, backAt, dueAt: isUnfed ? undefined : (dueAt ?? fedSince() ?? waitingSince) };
 }
+
+/** A consumer is silent only from the time at which it had something to take. */
+export const silentSince = ({ dueAt, lastAt }: WatchedFlow): number => dueAt ?? lastAt;
 
 /**
  * `flowing`: it has moved after `since`, and still does. `idle`: a consumer waits for its publisher. `over`: it has

@@ -11,7 +11,7 @@ import { whyNoRates } from './missing-data.js';
 /** What a counter has counted within a window. Its times follow the broker's clock. */
 export interface Flow {
   readonly count: number;
-  /** The samples in which it grew, oldest first. A message shows up to an interval of the statistics and 5 s late. */
+  /** The samples in which it grew, oldest first. A message shows up to one `readSampleInterval` late. */
   readonly times: readonly number[];
   /** The time of the newest sample; undefined if the counter has never counted. */
   readonly end: number | undefined;
@@ -139,10 +139,27 @@ export async function readUserFlows<Kind extends FlowKind>(
  */
 export async function readStatisticsInterval(api: ManagementApi): Promise<number> {
   const query = { node_stats_age: 300, node_stats_incr: 5, columns: 'gc_num_details.samples' };
-  const intervals = expectList(api, await api.request('GET', path`nodes`, { query })).map((node) => {
-    const { times } = flowOf(node, 'gc_num');
-    const gaps = times.slice(1).map((time, index) => time - (times[index] ?? time));
-    return gaps.toSorted((one, other) => one - other)[Math.floor((gaps.length - 1) / 2)] ?? 0;
-  });
-  return Math.max(5000, ...intervals);
+  const nodes = expectList(api, await api.request('GET', path`nodes`, { query }));
+  return Math.max(5000, ...nodes.map((node) => usualGap(flowOf(node, 'gc_num')) ?? 0));
+}
+
+/**
+ * Returns how often the nodes sample the message counters of queues and channels. That is the finest step of the
+ * retention policy `basic`, whatever `collect_statistics_interval` is. The API shows only the ages of a policy, so the
+ * step of a changed one is taken from the busiest channel. Throws API errors.
+ */
+export async function readSampleInterval(api: ManagementApi): Promise<number> {
+  const query = { columns: 'sample_retention_policies' };
+  const overview = asRecord(await api.request('GET', path`overview`, { query }));
+  if (String(asRecord(overview.sample_retention_policies).basic) === '600,3600') return 5000;
+  const users = await readUserFlows(api, { seconds: 600, step: 5 }, ['published', 'taken']);
+  const gaps = users
+    .flatMap(({ channels }) => channels)
+    .flatMap((one) => usualGap(flowOf(one.message_stats, ...flowCounters.published, ...flowCounters.taken)) ?? []);
+  return gaps.length === 0 ? 5000 : gaps.reduce((least, gap) => Math.min(least, gap));
+}
+
+function usualGap({ times }: Flow): number | undefined {
+  const gaps = times.slice(1).map((time, index) => time - (times[index] ?? time));
+  return gaps.toSorted((one, other) => one - other)[Math.floor((gaps.length - 1) / 2)];
 }

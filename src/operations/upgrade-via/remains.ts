@@ -5,6 +5,7 @@ import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
 import { asUnknown } from '../../errors.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
+import { remainsHeading } from '../../runs/progress/outage-text.js';
 import type { Plan } from '../../runs/records/plan.js';
 import type { PolicyId, WayStep } from '../../runs/records/way.js';
 import { commandToType, lines, settingFileName } from '../../text/advice.js';
@@ -33,7 +34,7 @@ export async function whatRemains(api: ManagementApi, { way, options }: Plan): P
     classic.length > 0 &&
       `Later queues without a type have no replicas in ${joinNames(classic)}. Let applications declare them with x-queue-type quorum, or look for them after each release: ${isMarked ? commandToType('health') : commandToType('list_queues', ['name', 'type'], { 'all-vhosts': true })}`,
   ].filter(Boolean);
-  return tasks.length === 0 ? undefined : lines('What remains to do:', ...tasks.map((task) => `  - ${task}`));
+  return tasks.length === 0 ? undefined : lines(remainsHeading, ...tasks.map((task) => `  - ${task}`));
 }
 
 /** The virtual hosts whose mirroring ends, by the type of the queues that clients declare afterwards. */

@@ -43,20 +43,24 @@ const afterwards = object({
 });
 const already = orElse(boolean, false);
 const stamp = { version: integer, ...each(text, 'time run event') };
+const outages = objects({
+  ...each(text, 'kind vhost queue direction code cause last since'),
+  clients: objects(each(text, 'user host')),
+  ...each(number, 'seconds earlier_seconds'),
+  back: boolean,
+  ended: orElse(boolean, false),
+});
+const applications = object({ outages, ...each(text, 'measured unknown') });
 const ended = {
   ...each(text, 'outcome reason node message hint'),
   accept: object({ override: text, findings: texts }),
   nodes: mapOf(text),
   ...each(number, 'seconds waited asleep'),
+  total: object({ started: text, ...each(number, 'seconds waited asleep paused') }),
   moved: object({ messages: integer, exact: boolean, duplicates: integer }),
   ...each(texts, 'missing_members split_members'),
   application_warnings: objects(verdict),
-  application_outages: objects({
-    ...each(text, 'kind vhost queue direction code cause last'),
-    clients: objects(each(text, 'user host')),
-    seconds: number,
-    back: boolean,
-  }),
+  application_outages: outages,
   afterwards,
 };
 
@@ -201,6 +205,7 @@ const statusFields = {
   ...each(text, 'run kind cluster target erlang started standing claim node state message hint'),
   owner: lockOwner,
   heartbeat_age: number,
+  applications,
   details: orElse(texts, []),
   nodes: objects({
     ...each(text, 'name standing running installed service problem'),
@@ -280,6 +285,7 @@ const variants = {
     notes: texts,
     sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
     nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
+    applications,
     part_of: partOf,
     parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }),
   }),

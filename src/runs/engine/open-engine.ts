@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, suspendedMs } from '../../async/clock.js';
 import { commandOfRun, thisOwner } from '../../cluster/runs/lock-record.js';
@@ -8,8 +9,9 @@ import { lockOfOnlyNode } from '../lock/only-node.js';
 import { openRenderer, type Renderer } from '../progress/renderer.js';
 import { runCommands } from '../progress/run-commands.js';
 import type { RunEvent, RunEventBody } from '../records/event.js';
-import { Journal } from '../records/journal.js';
+import { Journal, recordedRuns, runDirectory } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
+import { totalTime } from '../records/sittings.js';
 import type { Engine, RunConsole } from './engine.js';
 import { MemberWatch } from './member-watch.js';
 import type { OperationSpec } from './operation-spec.js';
@@ -58,8 +60,12 @@ export function openEngine(
   });
   const isApart = (name: string) => memberWatch.isApart(name);
   const display = new Display(openRenderer(console.renderer, console.screen, clock, look));
+  const earlier = existsSync(runDirectory(console.stateDirectory, run)) ? recordedRuns(console.stateDirectory) : [];
+  const before = earlier.find((recorded) => recorded.run === run);
   const emit = (body: RunEventBody) => {
-    const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...hideInReport(body) };
+    const total = body.event === 'ended' && before && totalTime(before, earlier, body, clock.now());
+    const time = new Date(clock.now()).toISOString();
+    const event: RunEvent = { version: 1, time, run, ...hideInReport(body), ...(total && { total }) };
     if (event.event !== 'waiting') {
       const warning = writeOrWarn(() => journal().write(event), event);
       if (warning !== undefined) display.show({ ...event, event: 'warning', message: warning });

@@ -72,7 +72,7 @@ function eventText(event: RunEvent, before?: readonly Package[]): EventText {
     case 'node-done':
       return { text: event.already ? 'already done' : `node done in ${duration(event.seconds)}`, tone: 'good' };
     case 'override':
-      return { text: `override: ${event.message}`, tone: 'active' };
+      return { text: event.message, tone: 'active' };
     case 'ended':
       return { text: `ended: ${event.outcome}`, tone: event.outcome === 'done' ? 'good' : 'bad' };
   }
@@ -156,25 +156,33 @@ function closingParagraphs(ended: RunEndedEvent, { commands, isPart, isBrief }: 
   // The last lines of the whole run have the time, and the warnings that remain.
   const goesOn = isBrief && isPart && ended.outcome === 'done';
   const warnings = goesOn ? [] : (ended.applicationWarnings ?? []);
-  const outages = outageLines(ended.applicationOutages ?? []);
+  const outages = outageLines(ended.applicationOutages ?? [], Date.parse(ended.time));
+  const applications =
+    outages.length === 0 ? [] : [folded(['Applications during the run:', ...outages].join('\n  - '))];
+  const hint = ended.hint === undefined ? [] : [folded(ended.hint)];
   return [
     ...(ended.afterwards === undefined ? [] : [paragraph(afterwardsText(ended.afterwards, 'now'))]),
-    ...(ended.hint === undefined ? [] : [folded(ended.hint)]),
-    ...(outages.length === 0
-      ? []
-      : [folded(['Applications during the run, over all its steps:', ...outages].join('\n  '))]),
+    // The hint of a pause belongs to its reason. That of a finished run follows from what the applications went through.
+    ...(ended.outcome === 'paused' ? [...hint, ...applications] : [...applications, ...hint]),
     ...warnings.map(({ message }) => folded(`Warning: ${message}`)),
     ...(ended.outcome === 'paused' ? [nextStepsText(commands)] : []),
-    ...(ended.seconds > 0 && !goesOn ? [durationText(ended)] : []),
+    ...(ended.seconds > 0 && !goesOn ? [folded(durationText(ended))] : []),
   ];
 }
 
 const nextStepsText = ({ resume, status, abort }: RunCommands): string =>
   [`To resume:   ${resume}`, `To inspect:  ${status}`, `To abort:    ${abort}`].join('\n');
 
-function durationText({ seconds, waited, asleep = 0 }: RunEndedEvent): string {
-  const slept = asleep === 0 ? '' : ` ${duration(asleep)} in which this machine was asleep or the process was stopped,`;
-  return `It took ${duration(seconds)}: ${duration(waited)} waiting for the cluster,${slept} ${duration(Math.max(0, seconds - waited - asleep))} in rabbitctl.`;
+export function durationText(ended: RunEndedEvent): string {
+  const { seconds, waited, asleep = 0 } = ended.total ?? ended;
+  const paused = ended.total?.paused ?? 0;
+  const parts = [
+    `${duration(waited)} waiting for the cluster`,
+    paused > 0 && `${duration(paused)} paused`,
+    asleep > 0 && `${duration(asleep)} in which this machine was asleep or the process was stopped`,
+    `${duration(Math.max(0, seconds - waited - asleep - paused))} in rabbitctl`,
+  ];
+  return `It took ${duration(seconds)}${ended.total ? ' in all' : ''}: ${parts.filter(Boolean).join(', ')}.`;
 }
 
 const paragraphs = (first: readonly string[], rest: readonly string[]): string =>

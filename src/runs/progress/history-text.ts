@@ -4,10 +4,12 @@ import type { StateName } from '../../cluster/runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import { visibleLines } from '../../format/visible.js';
 import type { Package } from '../../machines/packages/package-manager.js';
-import type { RunEvent } from '../records/event.js';
 import type { RecordedRun } from '../records/journal.js';
+import type { ApplicationRecord } from '../records/outages.js';
+import { type RunSession, sessionsOf } from '../records/sittings.js';
 import { stepTitle, type Way } from '../records/way.js';
-import type { RunEndedEvent } from './event-text.js';
+import { durationText } from './event-text.js';
+import { recordLines } from './outage-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import { changesText, packageChanges, packagesText } from './words.js';
 
@@ -26,43 +28,21 @@ export const historyColumns = [
 ] as const;
 
 /** Returns one row per run, in input order. `unfinished` means killed or still running. */
-export const historyRows = (runs: readonly RecordedRun[]): readonly (readonly Json[])[] => runs.map(row);
+export const historyRows = (runs: readonly RecordedRun[]): readonly (readonly Json[])[] =>
+  runs.map((run) => row(run, runs));
 
-function row({ run, plan, events }: RecordedRun): readonly Json[] {
+function row(recorded: RecordedRun, others: readonly RecordedRun[]): readonly Json[] {
+  const { run, plan, events } = recorded;
+  const sessions = sessionsOf(recorded, others);
   const { kind, target } = plan.options;
-  const last = splitSessions(events).at(-1)?.ended;
+  const last = sessions.at(-1)?.ended;
   const done = new Set(events.flatMap((event) => (event.event === 'node-done' ? [event.node] : [])));
-  const seconds = totalSeconds(splitSessions(events));
+  const seconds = totalSeconds(sessions);
   return [
     ...[run, events[0]?.time ?? '', kind, plan.cluster, target ?? ''],
     ...[last?.outcome ?? 'unfinished', last?.reason ?? ''],
     ...[done.size, plan.nodes.length, Math.round(seconds)],
   ];
-}
-
-/** One continuous part of a run, from a start or resume until it stopped. */
-export interface RunSession {
-  readonly started: string;
-  /** Undefined if the process was killed or is still running. */
-  readonly ended?: RunEndedEvent;
-  readonly seconds: number;
-}
-
-/** Splits a run's events into sittings. A new one begins after an `ended` event or a killed process. */
-function splitSessions(events: readonly RunEvent[]): readonly RunSession[] {
-  const found: RunSession[] = [];
-  let begun = false;
-  for (const event of events) {
-    const last: RunSession | undefined = found.at(-1);
-    const fresh: boolean = last === undefined || last.ended !== undefined || (event.event === 'started' && begun);
-    const now = fresh || last === undefined ? { started: event.time } : last;
-    if (fresh) found.push({ ...now, seconds: 0 });
-    // Verdicts precede the `started` event that they belong to.
-    begun = event.event === 'started' || (begun && !fresh);
-    const seconds = event.event === 'ended' ? event.seconds : (Date.parse(event.time) - Date.parse(now.started)) / 1000;
-    found[found.length - 1] = { ...now, seconds, ...(event.event === 'ended' && { ended: event }) };
-  }
-  return found;
 }
 
 /** The report of one run, by sitting and by node. */
@@ -71,6 +51,7 @@ export interface RunReport {
   readonly run: string;
   readonly title: string;
   readonly sittings: readonly RunSession[];
+  readonly applications?: ApplicationRecord;
   /** The cluster-wide steps. */
   readonly cluster: readonly StateReport[];
   readonly nodes: readonly NodeReport[];
@@ -109,7 +90,12 @@ export interface StateReport {
 }
 
 /** Builds a run's report from its journal. `others` are searched for its parts. */
-export function runReport({ run, plan, events }: RecordedRun, others: readonly RecordedRun[] = []): RunReport {
+export function runReport(
+  recorded: RecordedRun,
+  others: readonly RecordedRun[] = [],
+  applications?: ApplicationRecord,
+): RunReport {
+  const { run, plan, events } = recorded;
   const states = statesOf(events);
   const nodes = plan.nodes.map(({ name }): NodeReport => {
     const packages = (when: 'before' | 'after') =>
@@ -127,7 +113,8 @@ export function runReport({ run, plan, events }: RecordedRun, others: readonly R
     version: 1,
     run,
     title: runTitle({ ...plan.options, cluster: plan.cluster }),
-    sittings: splitSessions(events),
+    sittings: sessionsOf(recorded, others),
+    ...(applications !== undefined && { applications }),
     cluster: states.get('') ?? [],
     nodes,
     warnings: warningsOf(events),
@@ -138,21 +125,15 @@ export function runReport({ run, plan, events }: RecordedRun, others: readonly R
 }
 
 const partsOf = (whole: string, { steps }: Way, runs: readonly RecordedRun[]): readonly PartReport[] =>
-  runs.flatMap(
-    ({
-      run,
-      plan: {
-        options: { partOf },
-      },
-      events,
-    }) => {
-      const step = partOf?.run === whole ? steps[partOf.step - 1] : undefined;
-      if (partOf === undefined || step === undefined) return [];
-      const sessions = splitSessions(events);
-      const outcome = sessions.at(-1)?.ended?.outcome ?? 'unfinished';
-      return [{ run, step: partOf.step, title: stepTitle(step), outcome, seconds: totalSeconds(sessions) }];
-    },
-  );
+  runs.flatMap((recorded) => {
+    const { run, plan } = recorded;
+    const { partOf } = plan.options;
+    const step = partOf?.run === whole ? steps[partOf.step - 1] : undefined;
+    if (partOf === undefined || step === undefined) return [];
+    const sessions = sessionsOf(recorded);
+    const outcome = sessions.at(-1)?.ended?.outcome ?? 'unfinished';
+    return [{ run, step: partOf.step, title: stepTitle(step), outcome, seconds: totalSeconds(sessions) }];
+  });
 
 const totalSeconds = (sessions: readonly RunSession[]): number =>
   sessions.reduce((sum, { seconds }) => sum + seconds, 0);
@@ -162,11 +143,16 @@ export const runReportJson = (report: RunReport): Json => plainJson(report);
 
 /** Returns the report as text. */
 export function runReportText(report: RunReport): string {
+  const ended = report.sittings.at(-1)?.ended;
+  const applications = recordLines(report.applications);
   const paragraphs = [
     [
       `${report.title}, run ${report.run}${report.partOf ? `, step ${report.partOf.step} of run ${report.partOf.run}` : ''}`,
       ...report.sittings.map(sessionText),
+      ...(ended?.total === undefined ? [] : [`  ${durationText(ended)}`]),
     ],
+    ...(applications.length > 0 ? [applications] : []),
+    ...(ended?.hint !== undefined && ended.outcome !== 'paused' ? [[visibleLines(ended.hint)]] : []),
     ...(report.parts?.length ? [['its runs on this machine', ...report.parts.map(partText)]] : []),
     ...report.nodes.map(nodeText),
     ...(report.cluster.length > 0 ? [['cluster-wide steps', ...report.cluster.map(stateText)]] : []),
@@ -218,7 +204,7 @@ const noteText = (note: string): string => `  ${visibleLines(note.trimEnd()).rep
 function sessionText({ started, ended, seconds }: RunSession): string {
   const outcome =
     ended === undefined ? 'no end was recorded' : [ended.outcome, ended.reason].filter(Boolean).join(', ');
-  return `  ${localTime(started)}  ${outcome}, ${duration(seconds)}${ended === undefined ? '' : `: ${ended.message}`}`;
+  return `  ${localTime(started)}  ${outcome}, ${duration(seconds)}${ended === undefined ? '' : `: ${ended.message.replaceAll('\n', '\n  ')}`}`;
 }
 
 const partText = ({ run, step, title, outcome, seconds }: PartReport): string =>

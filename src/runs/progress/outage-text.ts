@@ -1,34 +1,103 @@
 import { queueName } from '../../checks/finding.js';
-import { clockTime, duration } from '../../format/time-text.js';
+import { clockTime, duration, localTime } from '../../format/time-text.js';
 import { shownName, visible } from '../../format/visible.js';
+import { lines } from '../../text/advice.js';
 import { andMore, joinFirst } from '../../text/first-few.js';
-import type { Outage } from '../records/outages.js';
+import type { ApplicationRecord, Outage } from '../records/outages.js';
 
-/** One line for each client, with those that are not back first. */
-export function outageLines(outages: readonly Outage[]): readonly string[] {
-  const groups = new Map<string, Outage[]>();
-  for (const outage of outages) {
-    const key = JSON.stringify([subjectOf(outage), outage.kind, outage.vhost, outage.back]);
-    if (groups.get(key)?.push(outage) === undefined) groups.set(key, [outage]);
+/** One line for each flow and each refused client. A time has its date unless it is of the day of `now`, which is in ms. */
+export function outageLines(outages: readonly Outage[], now: number, limit = 15): readonly string[] {
+  const all = distinct(outages);
+  const shown = all.slice(0, limit).map((outage) => visible(`${titleOf(outage)} ${stateOf(outage, now)}`));
+  return [...shown, ...andMore(all.length - limit, '', '; -o json has all')];
+}
+
+/** The paragraph of `status` and `history`. */
+export function recordLines(
+  record: ApplicationRecord | undefined,
+  limit = Number.POSITIVE_INFINITY,
+): readonly string[] {
+  if (record === undefined) return [];
+  const { outages, measured, unknown } = record;
+  return [
+    `Applications during the run${measured === undefined ? '' : `, last measured at ${localTime(measured)}`}:`,
+    ...outageLines(outages, measured === undefined ? 0 : Date.parse(measured), limit).map((line) => `  - ${line}`),
+    ...(unknown === undefined ? [] : [`  - not checked: ${visible(unknown)}`]),
+  ];
+}
+
+export const remainsHeading = 'What remains to do:';
+
+/** Puts the applications that are not back first among the tasks in a run's last `hint`. Undefined if there are none. */
+export function withDeadApplications(hint = '', outages: readonly Outage[], now: number): string | undefined {
+  const dead = distinct(outages).filter(({ back }) => back === false);
+  if (dead.length === 0) return undefined;
+  const tasks = dead.slice(0, 5).map((outage) => {
+    const since = outage.since === undefined ? '' : ` since ${timeText(outage.since, now)}`;
+    return outage.kind === 'refused'
+      ? `Mend the application of ${titleOf(outage)}. It has been refused${since}.`
+      : `Check or restart the application that was ${titleOf(outage)}. It has been silent${since}.`;
+  });
+  const list = lines(
+    remainsHeading,
+    ...tasks.map((task) => `  - ${visible(task)}`),
+    ...andMore(dead.length - 5, '    '),
+  );
+  return hint.startsWith(remainsHeading)
+    ? list + hint.slice(remainsHeading.length)
+    : [list, hint].filter(Boolean).join('\n\n');
+}
+
+/** Omits what a user publishes if the line of a queue names that user, and all but the longest of a client's refusals. */
+function distinct(outages: readonly Outage[]): readonly Outage[] {
+  const keyOf = ({ kind, vhost, back, ended, clients }: Outage) =>
+    JSON.stringify([kind, vhost, back, ended, [...new Set(clients.map(({ user }) => user))]]);
+  const named = new Set(outages.filter(isToQueue).map(keyOf));
+  return outages.filter((outage) => {
+    if (outage.kind === 'refused') return !named.has(keyOf(outage)) && named.add(keyOf(outage));
+    return outage.direction === 'consume' || isToQueue(outage) || !named.has(keyOf(outage));
+  });
+}
+
+/** `publishing to queue orders in shop`. A pause names its findings by these words, so they must not change. */
+export function flowTitle(flow: Pick<Outage, 'vhost' | 'direction' | 'queue'> & { readonly user?: string }): string {
+  const { vhost, direction, queue, user = '' } = flow;
+  if (queue !== undefined)
+    return `${direction === 'publish' ? 'publishing to' : 'consuming from'} queue ${queueName(vhost, queue)}`;
+  return `${direction === 'publish' ? 'publishing' : 'consuming'} by user ${queueName(vhost, user)}`;
+}
+
+function titleOf(outage: Outage): string {
+  const { kind, vhost, queue, direction } = outage;
+  const [users, place] = [usersOf(outage), vhost === undefined ? '' : ` in ${vhost}`];
+  if (kind === 'refused') return `${subjectOf(outage)}${place}`;
+  if (queue === undefined)
+    return `${direction === 'publish' ? 'publishing' : 'consuming from temporary queues'}${place} (${subjectOf(outage)})`;
+  if (isToQueue(outage) ? users.length !== 1 : users.length === 0) return flowTitle(outage);
+  return `${flowTitle(outage)} (${isToQueue(outage) ? 'probably ' : ''}${joinFirst(users, 3)})`;
+}
+
+function stateOf(outage: Outage, now: number): string {
+  const { kind, back, seconds, earlierSeconds, ended, code, cause } = outage;
+  const [last, since] = [timeText(outage.last, now), outage.since && timeText(outage.since, now)];
+  const about = (time: number) => (time < 8 ? 'briefly' : `for about ${duration(Math.round(time / 5) * 5)}`);
+  if (kind === 'refused') {
+    const state = back
+      ? `is back. It was refused ${about(seconds)}, until ${last}`
+      : back === false
+        ? `is not back. It has been refused ${since ? `since ${since}` : about(seconds)}`
+        : `has not been seen since ${last}. It was refused ${about(seconds)}`;
+    return `${state} (error ${code}: ${cause})`;
   }
-  const rank = ({ back }: Outage) => (back === false ? 0 : back === null ? 1 : 2);
-  const all = [...groups.values()]
-    .map((group) => ({ group, longest: group.reduce((one, other) => (other.seconds > one.seconds ? other : one)) }))
-    .toSorted((one, other) => rank(one.longest) - rank(other.longest) || other.longest.seconds - one.longest.seconds);
-  const shown = all.slice(0, 8).map(({ group, longest }) => outageText(longest, group));
-  return [...shown, ...andMore(all.length - 8, '', '; -o json has all')];
+  if (back === false)
+    return `is not back. It has been silent since ${since ?? last}${earlierSeconds ? `, and was silent ${about(earlierSeconds)} earlier in the run` : ''}.`;
+  if (back === null) return `has not been measured since ${last}. Earlier it was silent ${about(seconds)}.`;
+  if (ended) return `ended by itself at ${last}. Earlier it was silent ${about(seconds)}.`;
+  return `is back${since ? ` since ${since}` : ''}. It was silent ${about(seconds)} in all.`;
 }
 
-function outageText(outage: Outage, group: readonly Outage[]): string {
-  const { kind, vhost, back, seconds, last, code, cause } = outage;
-  const who = `${subjectOf(outage)}${vhost === undefined ? '' : ` in ${visible(vhost)}`}`;
-  const time = seconds < 8 ? 'briefly' : `for about ${duration(Math.round(seconds / 5) * 5)}`;
-  const state = back ? 'is back' : back === false ? 'is not back' : `has not been seen since ${clockTime(last)}`;
-  const queues = [...new Set(group.flatMap(({ queue }) => queue ?? []))];
-  const detail =
-    kind === 'refused' ? `error ${code}: ${cause}` : queues.length > 0 && `queues: ${joinFirst(queues, 3)}`;
-  return visible(`${who} was ${kind} ${time}, and ${state}${detail ? ` (${detail})` : ''}`);
-}
+const timeText = (time: string, now: number): string =>
+  new Date(time).toDateString() === new Date(now).toDateString() ? clockTime(time) : localTime(time);
 
 const isToQueue = ({ direction, queue }: Outage): boolean => direction === 'publish' && queue !== undefined;
 

@@ -2,11 +2,14 @@ import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { LockRecord } from '../../cluster/runs/lock-record.js';
 import { type RunKind, runTitle } from '../../cluster/runs/run-kind.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
+import { folded } from '../../format/prose.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';
 import { isWindows } from '../../system/platform.js';
 import { commandLine } from '../../text/advice.js';
 import { quoteWords } from '../../text/quote.js';
+import type { ApplicationRecord } from '../records/outages.js';
+import { recordLines } from './outage-text.js';
 import { type Json, plainJson } from './plain-json.js';
 import type { RunCommands } from './renderer.js';
 import type { RunTexts } from './run-texts.js';
@@ -42,6 +45,8 @@ export interface RunStatus {
   /** For an upgrade in several hops: its steps, and the run of the current step if that is open. */
   readonly steps?: readonly StepStatus[];
   readonly part?: RunStatus;
+  /** Only the machine that works on a run has this record. */
+  readonly applications?: ApplicationRecord;
   /** The run's custom commands run on the operator's machine. Not part of the JSON. */
   readonly hasLocalCommands?: boolean;
 }
@@ -98,6 +103,7 @@ export function statusText(status: RunStatus, commands: RunCommands, texts: RunT
 
 const statusParagraphs = (status: RunStatus): readonly (readonly string[])[] => [
   [headline(status), ...owner(status), ...stateLines(status)],
+  recordLines(status.applications, 15).map((line) => folded(line)),
   status.steps?.map(stepLine) ?? status.details ?? table(status),
   // Commands typed beside a working run would race with its steps.
   ...(status.standing === 'at-work' ? [] : status.nodes.flatMap((node) => rollbackText(node, status))),

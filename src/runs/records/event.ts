@@ -80,6 +80,8 @@ export type RunEventBody =
       readonly afterwards?: FaultTolerance;
       /** The part of `seconds` during which this machine or process was suspended. */
       readonly asleep?: number;
+      /** If the run was resumed: its whole time. `seconds`, `waited` and `asleep` cover only this process. */
+      readonly total?: TotalTime;
       readonly moved?: MovedMessages;
       /** The members that are down or cut off at the end, and those that a partition has split off. Absent if unknown. */
       readonly missingMembers?: readonly string[];
@@ -91,6 +93,16 @@ export type RunEventBody =
     };
 
 export const verdictEvent = (verdict: Verdict): RunEventBody => ({ event: 'verdict', ...toStored(verdict) });
+
+/** The seconds since a run `started`. The other numbers are parts of them. */
+export interface TotalTime {
+  readonly started: string;
+  readonly seconds: number;
+  readonly waited: number;
+  readonly asleep: number;
+  /** No process worked on the run. */
+  readonly paused: number;
+}
 
 /** The result of `move-messages`. After a fault, the number can be an estimate. */
 export interface MovedMessages {

@@ -1,7 +1,16 @@
 // What applications went through during a run.
 
 import { lastTime, type Refusal } from '../../checks/applications/refusal.js';
-import type { FlowClient, WatchedFlow } from '../../checks/applications/steady-flows.js';
+import { type FlowClient, keyOf, silentSince, type WatchedFlow } from '../../checks/applications/steady-flows.js';
+
+/** What applications went through, over all parts and sittings of a run. */
+export interface ApplicationRecord {
+  readonly outages: readonly Outage[];
+  /** When the run last measured the flows, in ISO 8601. */
+  readonly measured?: string | undefined;
+  /** What the run could not check. */
+  readonly unknown?: string | undefined;
+}
 
 /** A part of the last event of a run, and so a stable interface. */
 export interface Outage {
@@ -20,29 +29,42 @@ export interface Outage {
   readonly last: string;
   /** Null if a client is neither refused nor connected now, or if its flow could not be measured. */
   readonly back: boolean | null;
+  /** Since when it has been back, or not back, in ISO 8601. Absent if unknown. */
+  readonly since?: string | undefined;
+  /** If a flow is not back: the part of `seconds` that belongs to its earlier silences. */
+  readonly earlierSeconds?: number;
+  /** The flow came back, and later ended by itself. */
+  readonly ended?: true;
 }
 
 /** The refusals of one key during a run. */
 export type CountedRefusal = Pick<Refusal, 'key' | 'user' | 'vhost' | 'code' | 'cause'> &
-  Pick<Outage, 'back'> & { readonly ms: number; readonly lastAt: number };
+  Pick<Outage, 'back'> & {
+    readonly ms: number;
+    readonly lastAt: number /** The start of the last series. */;
+    readonly firstAt?: number | undefined;
+  };
 
 /** Adds the times after `since` that are not counted yet. Attempts within a minute belong to one outage. */
 export function countRefusal(refusal: Refusal, before: CountedRefusal | undefined, since: number) {
   const { key, user, vhost, code, cause } = refusal;
-  let { ms = 0, lastAt = Number.NEGATIVE_INFINITY } = before ?? {};
+  let { ms = 0, lastAt = Number.NEGATIVE_INFINITY, firstAt } = before ?? {};
   const times = refusal.times.filter((time) => time > Math.max(since, lastAt)).toSorted((one, other) => one - other);
   for (const [index, time] of times.entries()) {
     // Of a long series, the log's reader keeps only the first and the last 12.
     const isAbridged = index > 0 && index === times.length - 12;
     if (time - lastAt <= 65_000 || isAbridged) ms += time - lastAt;
+    else firstAt = time;
     lastAt = time;
   }
-  return times.length === 0 ? before : { key, user, vhost, code, cause, ms, lastAt: lastTime({ times }), back: null };
+  return times.length === 0
+    ? before
+    : { key, user, vhost, code, cause, ms, firstAt, lastAt: lastTime({ times }), back: null };
 }
 
 export function outagesOf(refusals: readonly CountedRefusal[], flows: readonly WatchedFlow[], now: number): Outage[] {
   const refused = refusals.map(
-    ({ user, vhost, code, cause, ms, lastAt, back }): Outage => ({
+    ({ user, vhost, code, cause, ms, firstAt, lastAt, back }): Outage => ({
       kind: 'refused',
       vhost,
       clients: user === undefined ? [] : [{ user }],
@@ -51,10 +73,25 @@ export function outagesOf(refusals: readonly CountedRefusal[], flows: readonly W
       seconds: Math.round(ms / 1000),
       last: new Date(lastAt).toISOString(),
       back,
+      since: back === false ? isoTime(firstAt) : undefined,
     }),
   );
-  return [...refused, ...silencesOf(flows.filter(wasSilent), flows, now)];
+  const all = mergeRepeats(flows);
+  const rank = ({ back }: Outage) => (back === false ? 0 : back === null ? 1 : 2);
+  return [...refused, ...silencesOf(all.filter(wasSilent), all, now)].toSorted(
+    (one, other) => rank(one) - rank(other) || other.seconds - one.seconds,
+  );
 }
+
+/** A flow that has ended is noted again if it becomes steady again. Its last entry has its state. */
+function mergeRepeats(flows: readonly WatchedFlow[]): readonly WatchedFlow[] {
+  const merged = new Map<string, WatchedFlow>();
+  for (const flow of flows)
+    merged.set(keyOf(flow), { ...flow, silentMs: flow.silentMs + (merged.get(keyOf(flow))?.silentMs ?? 0) });
+  return [...merged.values()];
+}
+
+const isoTime = (time: number | undefined) => (time === undefined ? undefined : new Date(time).toISOString());
 
 const isSilent = ({ status }: WatchedFlow): boolean => status === 'silent' || status === 'accepted';
 const wasSilent = (flow: WatchedFlow): boolean => (isSilent(flow) && !flow.isUnmeasured) || flow.silentMs > 0;
@@ -62,23 +99,40 @@ const wasSilent = (flow: WatchedFlow): boolean => (isSilent(flow) && !flow.isUnm
 /** Describes `some` of all flows. */
 export function silencesOf(some: readonly WatchedFlow[], all: readonly WatchedFlow[], now: number): Outage[] {
   const guesses = new Map<string, readonly FlowClient[]>();
+  const users = all.filter(({ user, direction }) => user !== undefined && direction === 'publish');
+  const publishersOf = (queue: WatchedFlow) => {
+    const returned = users.filter((user) => returnedTogether(user, queue)).flatMap(({ clients }) => clients);
+    if (returned.length > 0) return returned.slice(0, 20);
+    const key = `${isSilent(queue)} ${queue.vhost}`;
+    if (!guesses.has(key)) guesses.set(key, likelyPublishers(queue, all));
+    return guesses.get(key) ?? [];
+  };
   return some.map((flow) => {
-    const { vhost, queue, direction, clients, silentMs, lastAt } = flow;
-    const [lasts, isGuess] = [isSilent(flow), direction === 'publish' && queue !== undefined];
-    const key = `${lasts} ${vhost}`;
-    if (isGuess && !guesses.has(key)) guesses.set(key, likelyPublishers(flow, all));
+    const { vhost, queue, direction, clients, silentMs, lastAt, backAt, status } = flow;
+    const back = flow.isUnmeasured ? null : !isSilent(flow);
     return {
       kind: 'silent',
       vhost,
-      clients: (isGuess && guesses.get(key)) || clients,
+      clients: direction === 'publish' && queue !== undefined ? publishersOf(flow) : clients,
       queue,
       direction,
-      seconds: Math.round((silentMs + (lasts && !flow.isUnmeasured ? now - lastAt : 0)) / 1000),
+      seconds: Math.round((silentMs + (back === false ? now - silentSince(flow) : 0)) / 1000),
       last: new Date(lastAt).toISOString(),
-      back: flow.isUnmeasured ? null : !lasts,
+      back,
+      since: back === null ? undefined : isoTime(back ? backAt : silentSince(flow)),
+      ...(back === false && silentMs > 0 && { earlierSeconds: Math.round(silentMs / 1000) }),
+      ...(status === 'ended' && { ended: true }),
     };
   });
 }
+
+/** True if the user came back when the queue did, and publishes enough to be its source. */
+const returnedTogether = (user: WatchedFlow, queue: WatchedFlow): boolean =>
+  user.vhost === queue.vhost &&
+  !isSilent(user) &&
+  !isSilent(queue) &&
+  user.pace <= 1.25 * queue.pace &&
+  Math.abs((user.backAt ?? Number.NaN) - (queue.backAt ?? Number.NaN)) <= 5000;
 
 /** The users that were silent like the queue come first. They are the only ones if their rate explains the queues' rate. */
 function likelyPublishers(queue: WatchedFlow, all: readonly WatchedFlow[]): readonly FlowClient[] {

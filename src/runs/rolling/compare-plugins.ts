@@ -23,7 +23,7 @@ export const comparePlugins: Step = {
       const accept = { ...consent, lead: 'To accept that for this node' };
       throw new CheckFailed(loss.message, { node: member.name, hint: loss.hint ?? '', accept });
     }
-    engine.emit({ event: 'override', ...consent, message: `accepted that ${loss.message}` });
+    engine.emit({ event: 'override', ...consent, message: `the run continues, although ${loss.message}` });
   },
 };
 

@@ -143,7 +143,7 @@ export async function rollBackAndRelease(engine: Engine, abort: Abort, takeOver:
     const { seconds, waited } = engine.stopwatch;
     const message = `the run was aborted; ${words.message}`;
     const ended = await engine.memberWatch.closing({ outcome: 'aborted', ...words, message });
-    engine.emit({ event: 'ended', ...ended, ...applicationReport(engine), nodes, seconds, waited });
+    engine.emit({ event: 'ended', ...ended, ...applicationReport(engine, ended), nodes, seconds, waited });
     return exitCodeOf({ outcome: 'aborted' }, false);
   } catch (error) {
     await engine.lock.pause().catch(() => engine.lock.drop());

@@ -83,7 +83,7 @@ export function journalChangedOptions(engine: Engine, changed: ChangedOptions): 
       event: 'override',
       override,
       findings,
-      message: lines('resume --accept accepts only this:', ...shown),
+      message: lines('you have accepted these findings, and the run pauses again for any other:', ...shown),
     });
   } else if (accepts) {
     const message =

@@ -22,6 +22,7 @@ import { runCommands } from '../progress/run-commands.js';
 import { outputsAreApart, ShownWarnings } from '../progress/shown-warnings.js';
 import { openRunsOf, runsOf, stateDirectory } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
+import { recordedApplications } from '../steps/application-report.js';
 import { abortRun } from './abort-run.js';
 import { changedOptionsOf, ignoredOnResume } from './changed-options.js';
 import { resumeRun } from './resume-run.js';
@@ -233,7 +234,7 @@ export function history(console: RunConsole, run: string | undefined, json: bool
         runs.length === 0 ? 'No runs are recorded.' : `Recorded runs: ${runs.map((known) => known.run).join(', ')}.`,
     });
   }
-  const report = runReport(found, runs);
+  const report = runReport(found, runs, recordedApplications(found));
   return { kind: 'value', value: json ? runReportJson(report) : runReportText(report) };
 }
 

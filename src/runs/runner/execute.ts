@@ -56,7 +56,7 @@ export async function execute(engine: Engine, resumed: boolean): Promise<RunResu
   const { error: _, ...fields } = ended;
   const { seconds, waited, asleep } = engine.stopwatch;
   const nodes = Object.fromEntries(progress);
-  const report = applicationReport(engine);
+  const report = applicationReport(engine, ended);
   emit({ event: 'ended', ...fields, ...report, nodes, seconds, waited, ...(asleep > 0 && { asleep }) });
   return { ...ended, waited };
 }

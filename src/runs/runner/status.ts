@@ -12,6 +12,7 @@ import { isPlanMissing, lockedBy } from '../lock/run-lock.js';
 import { type Claim, type NodeStatus, type RunStatus, statusJson, statusText } from '../progress/status-text.js';
 import { type RecordedRun, recordedRuns, unfinishedRun } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
+import { recordedApplications } from '../steps/application-report.js';
 
 /**
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes
@@ -116,6 +117,7 @@ function summariseRun(
   const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > heartbeatIntervalMs * 3);
   const lastEnd = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
   const place = held?.state === undefined && last?.event === 'state' ? last : held;
+  const applications = recorded && recordedApplications(recorded);
   return {
     run: held?.run ?? recorded?.run ?? '',
     kind: plan.options.kind,
@@ -129,6 +131,7 @@ function summariseRun(
     ...(heartbeatAge !== undefined && { heartbeatAge }),
     ...(place?.node !== undefined && { node: place.node }),
     ...(place?.state !== undefined && { state: place.state }),
+    ...(applications !== undefined && { applications }),
     ...(lastEnd !== undefined && {
       message: lastEnd.message,
       ...(lastEnd.hint !== undefined && { hint: lastEnd.hint }),

@@ -35,7 +35,7 @@ export interface ApplicationNotes {
 /** The steady flows of messages, stored like `ApplicationNotes`. All times are in ms. */
 export interface FlowNotes {
   readonly flows: readonly WatchedFlow[];
-  /** The interval of the statistics. */
+  /** The interval of the samples. */
   readonly interval: number;
   /** The time up to which the flows are measured. */
   readonly lookedAt: number;
@@ -48,6 +48,8 @@ export interface FlowNotes {
         readonly step: string;
         readonly vhost?: string | undefined;
         readonly notedAt: number;
+        /** When its first attempt began. */
+        readonly beganAt?: number | undefined;
         readonly stoppedAt?: number;
       }
     | undefined;
@@ -64,6 +66,12 @@ export const loadNotes = (engine: Engine): ApplicationNotes | undefined => readN
 
 /** Throws FileError. */
 export const saveNotes = (engine: Engine, notes: ApplicationNotes): void => writeNotes(fileOf(engine), notes);
+
+/** Returns both kinds of notes from the directory of a run. Throws like `loadNotes`. */
+export const loadNotesIn = (directory: string) => ({
+  applications: readNotes<ApplicationNotes>(join(directory, applicationsFile)),
+  flows: readNotes<FlowNotes>(join(directory, flowsFile)),
+});
 
 /** Like `loadNotes`, for any file of notes. */
 export function readNotes<Notes>(file: string): Notes | undefined {
@@ -97,8 +105,9 @@ export function refuseNewerNotes(state: string, run: string, plan: Plan): void {
 
 export const consumersFile = 'consumers.json';
 
+const applicationsFile = 'applications.json';
 const flowsFile = 'flows.json';
 
 const fileOf = (engine: Engine, name?: string): string => engine.file(nameOf(engine, name));
-const nameOf = ({ plan, run }: Pick<Engine, 'plan' | 'run'>, name = 'applications.json'): string =>
+const nameOf = ({ plan, run }: Pick<Engine, 'plan' | 'run'>, name = applicationsFile): string =>
   join('..', basename(plan.options.partOf?.run ?? run), name);

@@ -91,7 +91,7 @@ async function areDeletedOnPurpose(engine: Engine, gone: readonly string[]): Pro
     if (!(await engine.confirm(question)))
       throw new Paused('verify', `queues that existed before are missing: ${names}`, acceptance(gone));
   }
-  const message = `accepted that these queues were deleted: ${names}`;
+  const message = `the run continues, because you have confirmed that these queues were deleted on purpose: ${names}`;
   engine.emit({ event: 'override', override: 'missing-queues', message, queues });
   return true;
 }
@@ -162,7 +162,7 @@ function messageDropWarnings(before: Baseline, after: Baseline): readonly Verdic
   if (after.messages === null || before.messages === null)
     return [{ check: 'verify', ...notChecked('the number of messages before or after the run is unknown') }];
   if (after.messages >= (before.messages - (before.inFlight ?? 0)) / 2) return [];
-  const problem = `the durable queues hold ${counted(after.messages, 'message')}, down from ${before.messages}. Consumers may have taken them, and a restart drops transient ones`;
+  const problem = `the durable queues held ${counted(before.messages, 'message')} before the run, and hold ${after.messages} now. That is normal if consumers have caught up. Otherwise the restarts may have dropped messages that were not published as persistent`;
   const advice = checkQueues();
   return [{ check: 'verify', level: 'warning', problem, separator: '. ', advice }];
 }

@@ -80,7 +80,7 @@ export async function watchApplications(engine: Engine): Promise<void> {
     refused: await countRefusals(engine, notes, refusals, stepEnded),
   });
   if (accepted.length > 0) {
-    const message = `accepted that clients are refused:\n${refusalsText(accepted)}`;
+    const message = `the run continues, although clients are refused:\n${refusalsText(accepted)}`;
     engine.emit({ event: 'override', ...consentTo(accepted), message });
   }
   report(engine, [

@@ -28,7 +28,7 @@ import {
   sparedText,
   type Watch,
 } from './reconnect-consumers.js';
-import { lostConsumerFinding } from './watch-flows.js';
+import { lostConsumerFinding, noteLostConsumers } from './watch-flows.js';
 
 /** Stored beside the journal. After `reconnected`, it has only the consumers that did not come back by themselves. */
 interface ConsumerNotes extends Exposure {
@@ -97,12 +97,13 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
       const findings = [...new Set(lost.map((one) => lostConsumerFinding(one, `the stop of ${notes.node}`)))];
       const consent = { override: 'lost-consumers', findings };
       if (!isAccepted(engine, consent)) {
+        noteLostConsumers(engine, lost);
         throw new Paused('watch-clients', message, {
           hint: 'Restart these applications, then resume.',
           accept: { ...consent, lead: 'To accept these lost consumers' },
         });
       }
-      engine.emit({ event: 'override', ...consent, message: `accepted that ${message}` });
+      engine.emit({ event: 'override', ...consent, message: `the run continues, although ${message}` });
     }
     save(engine, undefined, 'reconnected');
   });

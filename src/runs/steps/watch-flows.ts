@@ -14,19 +14,20 @@ import {
   type WatchedFlow,
   workerKeys,
 } from '../../checks/applications/steady-flows.js';
-import { readClusterFlow, readStatisticsInterval, type Window } from '../../checks/facts/flows.js';
+import { readClusterFlow, readSampleInterval, type Window } from '../../checks/facts/flows.js';
 import { joinNames, queueName } from '../../checks/finding.js';
-import { CliError, Interrupted } from '../../errors.js';
+import { CheckFailed, CliError, Interrupted } from '../../errors.js';
+import { clockTime, duration } from '../../format/time-text.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { andMore } from '../../text/first-few.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { wasNamed } from '../engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { lastMessageText } from '../progress/outage-text.js';
+import { flowTitle, lastMessageText } from '../progress/outage-text.js';
 import { silencesOf } from '../records/outages.js';
 import { type FlowNotes, loadFlowNotes, saveFlowNotes } from './application-notes.js';
 
-/** A channel reports once in each interval, and the node collects the reports every 5 s. */
+/** A node samples its counters once in each interval. A busy one is late. */
 const lagOf = (interval: number): number => interval + 5000;
 
 /**
@@ -41,18 +42,54 @@ export async function noteFlows(
 ): Promise<void> {
   if (!watchesFlows(engine)) return;
   // The step's own first attempt may have silenced a flow, so its notes stay.
+  const { clock } = engine;
   const { open, lookedAt } = loadFlowNotes(engine) ?? noFlows;
   const isRepeated = open?.step === step;
-  if (open ? !isRepeated : lookedAt < engine.clock.now() - 10_000) await watchFlows(engine);
-  const stored = loadFlowNotes(engine) ?? noFlows;
-  const notedAt = isRepeated ? open.notedAt : 0;
-  if (notedAt > engine.clock.now() - 60_000)
-    return saveFlowNotes(engine, { ...stored, open: { step, vhost, notedAt } });
-  const notes = await withSteadyFlows(engine, stored, version).catch((error: unknown) => ({
-    ...stored,
-    unknown: `whether messages flow as before: ${reasonOf(error)}`,
-  }));
-  saveFlowNotes(engine, { ...notes, open: { step, vhost, notedAt: engine.clock.now() } });
+  if (open ? !isRepeated : lookedAt < clock.now() - 10_000) await watchFlows(engine);
+  const earlier = isRepeated ? { notedAt: open.notedAt, beganAt: open.beganAt } : undefined;
+  if (earlier !== undefined && earlier.notedAt > clock.now() - 60_000)
+    return saveFlowNotes(engine, { ...(loadFlowNotes(engine) ?? noFlows), open: { step, vhost, ...earlier } });
+  const measure = () => {
+    const stored = loadFlowNotes(engine) ?? noFlows;
+    return withSteadyFlows(engine, stored, version).catch((error: unknown) => ({
+      ...stored,
+      unknown: `whether messages flow as before: ${reasonOf(error)}`,
+    }));
+  };
+  let notes = await measure();
+  if (!isRepeated && (await awaitNextSamples(engine, notes, vhost))) {
+    await watchFlows(engine);
+    notes = await measure();
+  }
+  saveFlowNotes(engine, { ...notes, open: { step, vhost, beganAt: clock.now(), ...earlier, notedAt: clock.now() } });
+}
+
+/**
+ * After a step, nothing can tell a flow that had just ended from one that the step has silenced. So this waits while a
+ * fast flow is missing from the newest samples. Returns true if one has stopped.
+ */
+async function awaitNextSamples(engine: Engine, notes: FlowNotes, vhost: string | undefined): Promise<boolean> {
+  const { clock, signal, stopwatch } = engine;
+  const lag = lagOf(notes.interval);
+  let missing = notes.flows.filter(
+    (flow) =>
+      flow.status === undefined &&
+      (vhost ?? flow.vhost) === flow.vhost &&
+      flow.pace <= 3000 &&
+      flow.lastAt < notes.lookedAt - notes.interval + 2000,
+  );
+  try {
+    while (missing.length > 0) {
+      await stopwatch.waiting(() => clock.sleep(2000, signal));
+      const { notes: followed, now } = await follow(engine, { ...notes, flows: missing });
+      missing = missing.filter((flow, at) => flow.lastAt + 2000 > (followed.flows[at]?.lastAt ?? 0));
+      if (missing.length > 0 && !missing.some((flow) => isMoving(flow, now, lag))) return true;
+    }
+  } catch (error) {
+    // The judgement after the step reports a cluster that does not answer.
+    reasonOf(error);
+  }
+  return false;
 }
 
 export const watchesFlows = ({ spec }: Engine): boolean => spec.overrides['silent-clients'] !== undefined;
@@ -65,6 +102,16 @@ export function noteStop(engine: Engine): void {
   if (notes?.open) saveFlowNotes(engine, { ...notes, open: { ...notes.open, stoppedAt: engine.clock.now() } });
 }
 
+/** Records that the consumers of these queues are gone, for a pause that comes before the flows are judged. */
+export function noteLostConsumers(engine: Engine, lost: readonly { vhost: string; queue: string }[]): void {
+  const notes = watchesFlows(engine) ? loadFlowNotes(engine) : undefined;
+  if (notes === undefined) return;
+  const keys = new Set(lost.map(({ vhost, queue }) => keyOf({ vhost, queue, direction: 'consume' })));
+  const isLost = (flow: WatchedFlow) => flow.status === undefined && keys.has(keyOf(flow));
+  const flows = notes.flows.map((flow): WatchedFlow => (isLost(flow) ? { ...flow, status: 'silent' } : flow));
+  saveFlowNotes(engine, { ...notes, flows });
+}
+
 function reasonOf(error: unknown): string {
   if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
   return error.message;
@@ -73,7 +120,11 @@ function reasonOf(error: unknown): string {
 async function withSteadyFlows(engine: Engine, stored: FlowNotes, version: string | undefined): Promise<FlowNotes> {
   const { clock, cluster, plan } = engine;
   if ((await readClusterFlow(cluster.api, { seconds: 120, step: 5 })).count === 0) return stored;
-  const interval = await readStatisticsInterval(cluster.api);
+  const interval = await readSampleInterval(cluster.api);
+  if (interval > 90_000)
+    throw new CheckFailed(
+      `the nodes sample their counters only every ${duration(interval / 1000)}. See management.sample_retention_policies.basic`,
+    );
   const window = { seconds: 600, step: Math.max(20, interval / 1000 + 10) };
   const history = await measureFlows(cluster.api, window, () => clock.now());
   const known = new Set(stored.flows.filter(isWatched).map(keyOf));
@@ -88,7 +139,7 @@ async function withSteadyFlows(engine: Engine, stored: FlowNotes, version: strin
   // What moved during the step before may have been the run's own work.
   const added = steady
     .filter((flow) => !mayBelongTo(plugins, flow))
-    .map((flow) => ({ ...followFlow({ ...flow, lastAt: 0 }, now, lag), silentMs: 0 }))
+    .map((flow) => ({ ...followFlow({ ...flow, lastAt: 0 }, now, lag), silentMs: 0, backAt: undefined }))
     .filter((flow) => isMoving(flow, now, lag) && flow.lastAt > stored.stoppedAt + lag);
   const vhosts = joinNames([...new Set(uncounted.map(({ vhost }) => vhost))]);
   const unknown = `some flows of messages in ${vhosts}, because later versions do not count those of ${losesStomp ? 'STOMP, ' : ''}MQTT and AMQP 1.0`;
@@ -117,7 +168,7 @@ async function follow({ cluster, clock }: Engine, notes: FlowNotes, more = 0) {
   const window: Window = { seconds, step: Math.max(2, Math.ceil(seconds / samples)) };
   await readClusterFlow(cluster.api, { seconds: 5, step: 5 });
   const now = await measureFlows(cluster.api, window, () => clock.now());
-  const flows = notes.flows.map((flow) => (isWatched(flow) ? followFlow(flow, now, lag) : flow));
+  const flows = notes.flows.map((flow) => (isWatched(flow) ? followFlow(flow, now, lag, notes.lookedAt) : flow));
   return { notes: { ...notes, flows, lookedAt: now.until }, now };
 }
 
@@ -173,17 +224,24 @@ export async function watchFlows(
   const isTelling = (flow: WatchedFlow) => flow.silentMs > 0 || flow.isBacklog || workers.has(keyOf(flow));
   const kept = flows.filter((flow) => isWatched(flow) || (isTelling(flow) && !flow.mayChangeName));
   saveFlowNotes(engine, { ...seen.notes, flows: kept, ...(blocking.size === 0 && judged()) });
-  const problem = `messages that flowed steadily before ${step} ${seen.failure ?? 'do not flow again'}`;
+  const began =
+    open?.beganAt === undefined ? '' : `, which began at ${clockTime(new Date(open.beganAt).toISOString())},`;
+  const problem = `messages that flowed steadily before ${step}${began} ${seen.failure ?? 'do not flow again'}`;
   const changed = flows.filter(({ status }, at) => status === 'accepted' && stored.flows[at]?.status !== 'accepted');
   if (changed.length > 0) {
-    const message = `accepted that ${problem}:\n${silentText(changed, flows)}`;
+    const message = `the run continues, although ${problem}:\n${silentText(changed, flows)}`;
     // A resumed run takes the event `override` for its option.
     engine.emit(accepts ? { event: 'override', override: 'silent-clients', message } : { event: 'warning', message });
   }
   const unaccepted = flows.filter(({ status }) => status === 'silent');
   if (unaccepted.length === 0) return;
   throw new Paused('watch-clients', `${problem}:\n${silentText(unaccepted, flows)}`, {
-    hint: `Check these applications, restart them if they hang, then resume. For what the nodes know: ${commandToType('doctor')}`,
+    hint: lines(
+      unaccepted.some(({ lastAt }) => lastAt <= (open?.beganAt ?? 0) + lagOf(stored.interval)) &&
+        seen.failure === undefined &&
+        'A flow that ended by itself at about the same time looks the same.',
+      `Check these applications, restart them if they hang, then resume. For what the nodes know: ${commandToType('doctor')}`,
+    ),
     accept: {
       override: 'silent-clients',
       findings: unaccepted.map(findingOf),
@@ -200,12 +258,6 @@ function silentText(silent: readonly WatchedFlow[], all: readonly WatchedFlow[])
 }
 
 const subjectOf = ({ user, queue }: WatchedFlow): string => (queue === undefined ? `user ${user}` : `queue ${queue}`);
-
-function flowTitle({ vhost, direction, queue, user = '' }: WatchedFlow): string {
-  if (queue !== undefined)
-    return `${direction === 'publish' ? 'publishing to' : 'consuming from'} queue ${queueName(vhost, queue)}`;
-  return `${direction === 'publish' ? 'publishing' : 'consuming'} by user ${queueName(vhost, user)}`;
-}
 
 /** Consent to this finding also covers the silence of the queue's consumers. */
 export const lostConsumerFinding = (

@@ -179,7 +179,7 @@ it('a name adds no line to a text, a table or an advised command', () => {
     const row = formatRows(table, { silent: true } as FormatOptions).row([`${text}\t\x1b`, 'app']);
     const texts = [clientText({ user: text, host: 'h', name: text }), queueName(text, text), joinNames([text])];
     const outage = { kind: 'refused', clients: [{ user: text }], vhost: text, cause: text, back: true, seconds: 1 };
-    texts.push(...outageLines([outage as unknown as Outage]));
+    texts.push(...outageLines([outage as unknown as Outage], 0));
     expect([...texts, command, row.replace('\tapp\n', '')].join()).not.toMatch(/\p{Cc}/u);
     expect(execFileSync('bash', ['-c', command], { encoding: 'utf8' })).toBe(text);
     expect(namesOf([{ kind: 'queue', name: text }])).toEqual([text]);

@@ -46,7 +46,7 @@ const versions = { 'rabbit@mq1': '4.0.9', 'rabbit@mq2': '4.0.9' };
 test('reports the totals if nothing is missing', () => {
   const after = { ...before, versions, messages: 0, connections: 1, leaders: {}, queues: [...before.queues, '/\0new'] };
   expect(verdictLines(compareBaseline(before, after))).toEqual([
-    'warning: the durable queues hold 0 messages, down from 7. Consumers may have taken them, and a restart drops transient ones. Check the queues: rabbitctl list_queues --all-vhosts name messages',
+    'warning: the durable queues held 7 messages before the run, and hold 0 now. That is normal if consumers have caught up. Otherwise the restarts may have dropped messages that were not published as persistent. Check the queues: rabbitctl list_queues --all-vhosts name messages',
     'ok: the cluster runs 4.0.9, and has 3 durable queues (before the run: 2) with 0 messages (before the run: 7). Clients have 1 connection (before the run: 3).',
   ]);
 });
@@ -105,6 +105,6 @@ test.each([
   expect(
     verdictLines(compareBaseline(baseline, { ...baseline, messages: 0 }))
       .join()
-      .includes('down from'),
+      .includes('durable queues held'),
   ).toBe(warns);
 });

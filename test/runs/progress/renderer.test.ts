@@ -92,7 +92,7 @@ it('prints skipped steps, multi-line notes and overrides', () => {
     .add({ event: 'node-done', node: three[0], seconds: 0, already: true })
     .add({ event: 'state-done', node: three[1], state: 'stop', seconds: 0, waited: 0, already: true })
     .add({ event: 'note', node: three[1], message: 'first line\r\nsecond \x1b[31mline\n' });
-  expect(shown(script.events)).toBe(`12:00:00 cluster  override: --allow-unsupported-path was given
+  expect(shown(script.events)).toBe(`12:00:00 cluster  --allow-unsupported-path was given
 12:00:00 cluster     resumed: rolling-upgrade of prod to 4.0.9, run 20261125-120000-3f2a; 3 nodes, in this order: rabbit@mq1, rabbit@mq2, rabbit@mq3
 12:00:00 rabbit@mq1  already done
 12:00:00 rabbit@mq2  stop: already done

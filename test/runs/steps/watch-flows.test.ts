@@ -1,7 +1,10 @@
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
 import { lastMessageText, outageLines } from '../../../src/runs/progress/outage-text.js';
+import { recordedRuns } from '../../../src/runs/records/journal.js';
+import { recordedApplications } from '../../../src/runs/steps/application-report.js';
 import { channelError, nodeDown, stamp, wrongType } from '../../checks/applications/log-lines.js';
 import { openScene, type Scene, type SceneOptions, statesOf } from '../../operations/simulation/scene.js';
 import { storedPath } from '../../operations/stored-run.js';
@@ -68,7 +71,7 @@ function open(options: SceneOptions = {}, { interval = 5, queue = {} } = {}) {
 const orders = { vhost: '/', name: 'orders' };
 const both = ['publish', 'ack'] as const;
 const ended = ({ events }: Scene) => events.findLast((event) => event.event === 'ended');
-const lastLines = (scene: Scene) => outageLines(ended(scene)?.applicationOutages ?? []);
+const lastLines = (scene: Scene) => outageLines(ended(scene)?.applicationOutages ?? [], scene.world.timeline.now());
 const stops = (scene: Scene) => statesOf(scene).filter((state) => state === 'stop').length;
 const accept = (override: 'silent-clients' | 'refused-clients') => ({
   changed: { timeouts: {}, overrides: [override] },
@@ -84,12 +87,18 @@ it.each([
   expect(ended(scene)?.message).toMatch(
     /again:\n {2}user app at 10.0.0.7 publishes no messages in \/; the last was at about [\d:]{8}\n {2}queue orders gets no messages; .*, probably from user app at 10.0.0.7$/,
   );
-  expect(lastLines(scene)).toEqual([expect.stringMatching(/^user app .* was silent for about .*, and is not back/)]);
+  expect(lastLines(scene)).toEqual([
+    expect.stringMatching(
+      /^publishing to queue orders \(probably user app at 10.0.0.7\) is not back. It has been silent since [\d:]{8}\.$/,
+    ),
+  ]);
   expect(await scene.use('resume')).toMatchObject({ code: 75 });
   expect([stops(scene), statesOf(scene).includes('flags')]).toEqual([stopped, false]);
   scene.revive();
   expect(await scene.use('resume')).toMatchObject({ code: 0 });
-  expect(lastLines(scene)).toEqual([expect.stringMatching(/for about \d min .*, and is back \(queues: orders\)$/)]);
+  expect(lastLines(scene)).toEqual([
+    expect.stringMatching(/^publishing to queue orders .* is back since [\d:]{8}. It was silent for about \d min/),
+  ]);
 });
 
 it('the removal of a node pauses too', async () => {
@@ -97,6 +106,53 @@ it('the removal of a node pauses too', async () => {
   expect(await scene.use('run', { meanwhile: { 'stop-app': scene.silence(both) } })).toMatchObject({ code: 75 });
   scene.revive();
   expect(await scene.use('resume')).toMatchObject({ code: 0 });
+});
+
+it('a pause names the start of the step and the last message', async () => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { drain: scene.silence(both) } });
+  expect(ended(scene)?.message).toMatch(
+    /which began at [\d:]{8}, do not flow again:\n.*the last was at about [\d:]{8}/,
+  );
+});
+
+it.each([0, 1, 2, 3, 4])(
+  'does not pause for a flow that ended 13 s before a drain, at second %i of a sample',
+  async (late) => {
+    for (const canary of [undefined, 1]) {
+      const scene = open(canary ? { options: { canary } } : {});
+      const { timeline } = scene.world;
+      if (canary) await scene.use('run');
+      await timeline.until(timeline.sleep(30_000 + late * 1000));
+      const meanwhile = { drain: scene.silence(both, undefined, 13) };
+      expect([(await scene.use(canary ? 'resume' : 'run', { meanwhile })).code, lastLines(scene)]).toEqual([0, []]);
+    }
+  },
+);
+
+it('status, history and the last lines have the same dead application, and the time of the whole run', async () => {
+  const scene = open(wayFrom('3.12.13-1'));
+  prepareWay(scene);
+  const began = scene.world.timeline.now();
+  await scene.use('run', { meanwhile: { stop: scene.silence(['publish']) } });
+  const [line = ''] = lastLines(scene);
+  await scene.use('resume', { ...acceptShown, killedIn: 'install' });
+  await scene.world.timeline.until(scene.world.timeline.sleep(600_000));
+  const history = () => {
+    const runs = recordedRuns(scene.one.stateDirectory);
+    return runs.flatMap((run) => (run.plan.way ? runReportText(runReport(run, runs, recordedApplications(run))) : []));
+  };
+  expect((await scene.use('status')).printed).toContain(line);
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+  const { hint, total } = ended(scene) ?? {};
+  expect([lastLines(scene), line]).toEqual([[line], expect.stringContaining('is not back')]);
+  expect(hint).toMatch(
+    /^What remains to do:\n {2}- Check or restart the application that was publishing to queue orders/,
+  );
+  expect(hint?.match(/What remains/g)).toHaveLength(1);
+  for (const text of [line, hint, 'in all']) expect(history()[0]).toContain(text);
+  expect(total?.seconds).toBeGreaterThan((scene.world.timeline.now() - began) / 1000 - 30);
+  expect(Math.abs((total?.paused ?? 0) - 600)).toBeLessThan(30);
 });
 
 it('a way remembers an accepted consumer, and ends with it', async () => {
@@ -149,7 +205,33 @@ it('a flow that a drain has silenced stays noted through a kill', async () => {
 it('waits for a client that reconnects within a minute, and reports it', async () => {
   const scene = open();
   expect(await scene.use('run', { meanwhile: { stop: scene.silence(both, 60) } })).toMatchObject({ code: 0 });
-  expect(lastLines(scene)).toEqual([expect.stringMatching(/silent for about (55 s|1 min 0\d s), and is back/)]);
+  expect(lastLines(scene)).toEqual([
+    expect.stringMatching(/is back since .* silent for about (55 s|1 min 0\d s) in all/),
+  ]);
+});
+
+it.each([
+  [['publish', 'ack'], 'publishing to queue orders'],
+  [['ack'], 'consuming from queue orders'],
+] as const)('a break in %j is one silence: a consumer without messages was not silent', async (names, flow) => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { stop: scene.silence(names) } });
+  await scene.world.timeline.until(scene.world.timeline.sleep(200_000));
+  scene.revive();
+  expect(await scene.use('resume')).toMatchObject({ code: 0 });
+  expect(lastLines(scene)).toEqual([expect.stringMatching(`^${flow} .* is back since .* about [45] min`)]);
+});
+
+it('a second death has its own time', async () => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { stop: scene.silence(both) } });
+  scene.revive();
+  const revived = scene.world.timeline.now();
+  await scene.use('resume', { meanwhile: { stop: scene.silence(both) } });
+  expect(lastLines(scene)).toEqual([
+    expect.stringMatching(/is not back.* since .*, and was silent for about .* earlier/),
+  ]);
+  expect(Date.parse(ended(scene)?.applicationOutages?.[0]?.since ?? '')).toBeGreaterThan(revived);
 });
 
 it('adds at most an interval for each node if all flows go on, and reports nothing', async () => {
@@ -206,11 +288,17 @@ it('judges by user if a queue comes back under another name', async () => {
   expect(await scene.use('run', { meanwhile: { stop: rename } })).toMatchObject({ code: 0 });
 });
 
-it.each([30, 60])('follows a statistics interval of %i s', async (interval) => {
+it.each([30, 60])('follows a retention policy with a sample every %i s', async (interval) => {
   expect(await open({}, { interval }).use('run')).toMatchObject({ code: 0 });
   const scene = open({}, { interval });
   expect(await scene.use('run', { meanwhile: { stop: scene.silence(both) } })).toMatchObject({ code: 75 });
   expect(stops(scene)).toBe(1);
+});
+
+it('says that it cannot watch flows whose samples are minutes apart', async () => {
+  const scene = open({}, { interval: 100 });
+  expect(await scene.use('run')).toMatchObject({ code: 0 });
+  expect(ended(scene)?.applicationWarnings?.[0]?.message).toContain('sample_retention_policies.basic');
 });
 
 it.each([
@@ -268,14 +356,16 @@ it('resumes with the notes that 0.2.0 wrote', async () => {
   const runs = join(scene.one.stateDirectory, 'runs');
   copyFileSync(storedPath('flows/flows.json'), join(runs, ...readdirSync(runs), 'flows.json'));
   await scene.use('resume', accept('silent-clients'));
-  expect(lastLines(scene)).toContainEqual(expect.stringMatching(/^user mute at [\d.]+ in flows was silent for about/));
+  expect(lastLines(scene)).toContainEqual(
+    expect.stringMatching(/^publishing in flows \(user mute at [\d.]+\) .* silent for about/),
+  );
 });
 
 it('keeps names with line ends on their line', () => {
   const name = 'x\nTo resume: y';
   const outage = { vhost: name, queue: name, cause: name, clients: [{ user: name }], seconds: 30, back: true };
   const all = (['refused', 'silent'] as const).map((kind) => ({ ...outage, kind, last: new Date().toISOString() }));
-  expect([...outageLines(all), ...all.map(lastMessageText)].join()).not.toContain('\n');
+  expect([...outageLines(all, 0), ...all.map(lastMessageText)].join()).not.toContain('\n');
 });
 
 it('a noted flow that cannot be measured is not back', async () => {
