@@ -39,6 +39,8 @@ export const checkNeeds = {
   unroutable: 'any-node',
   dropped: 'any-node',
   unconsumed: 'any-node',
+  unaccounted: 'any-node',
+  full: 'any-node',
   stalled: 'any-node',
   requeued: 'any-node',
   hoarded: 'any-node',
@@ -191,6 +193,8 @@ export interface NotChecked {
   readonly check: CheckName;
   readonly node?: string;
   readonly reason: string;
+  /** Many healthy clusters have this gap, so the text only counts it, unless `--details` is given. */
+  readonly isUsual?: true;
 }
 
 /** A remark of `health` that changes neither its level nor its exit code. */

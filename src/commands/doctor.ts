@@ -25,6 +25,10 @@ export default class Doctor extends BaseCommand<typeof Doctor> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../doctor/run-doctor.js')).runDoctor(this.context);
+    const [{ runDoctor }, { findSymptoms }] = await Promise.all([
+      import('../doctor/run-doctor.js'),
+      import('../health/run-health.js'),
+    ]);
+    return runDoctor(this.context, () => findSymptoms(this.context));
   }
 }

@@ -65,6 +65,9 @@ export default class Health extends BaseCommand<typeof Health> {
   static override guide = 'docs/health.md';
   static override flags = {
     nagios: rabbitctlOnly(flag('print one line in Nagios plugin format')),
+    details: rabbitctlOnly(
+      flag('also print the remarks that healthy clusters get: what cannot be checked or detected'),
+    ),
     skip: rabbitctlOnly(option('checks to skip, separated by commas')),
     probe: rabbitctlOnly(
       flag('also send a test message through every node, for each queue type in use, in a temporary virtual host'),

@@ -31,6 +31,7 @@ import { hideInReport } from '../text/hide-secrets.js';
 import { checkAlarmThreshold, checkBroker, checkTlsListeners } from './broker-branch.js';
 import { findHiddenCause } from './hidden-cause.js';
 import { withHiddenCause, withIncident, withoutCookieCopy, withReplicas } from './incident-branch.js';
+import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.js';
 import { checkRefusedClients } from './refused-clients.js';
 
 /** The part of the command context that `doctor` uses. */
@@ -42,13 +43,19 @@ export interface DoctorContext {
   readonly colour: StreamColours;
 }
 
+/** Returns the findings and notes of `health`. */
+type AskHealth = () => Promise<readonly Symptom[]>;
+
 /** Examines the nodes and prints the report. Exits with 0, or 69 if a check failed. */
-export function runDoctor({ cluster, settings, args, outputFormat, colour }: DoctorContext): Result {
+export function runDoctor(
+  { cluster, settings, args, outputFormat, colour }: DoctorContext,
+  askHealth?: AskHealth,
+): Result {
   return {
     kind: 'passed',
     verbatim: true,
     start: async (sink) => {
-      const nodes = hideInReport(await unlessLocalFailure(() => examine(cluster, settings, args.nodes)));
+      const nodes = hideInReport(await unlessLocalFailure(() => examine(cluster, settings, args.nodes, askHealth)));
       const json = () => visibleJson(JSON.stringify(doctorJson(nodes), null, 2));
       await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;
@@ -83,6 +90,7 @@ export async function examine(
   cluster: Cluster,
   settings: Settings,
   names: readonly string[],
+  askHealth?: AskHealth,
 ): Promise<readonly ExaminedNode[]> {
   const entry = addressOfCluster(cluster);
   const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
@@ -121,10 +129,28 @@ export async function examine(
   ]);
   const givenUp = facts.filter((one) => isGivenUp(one, facts)).map(({ name }) => name);
   const isAlone = (node: string) => facts.some((one) => one.name === node && ownMembers(one).length === 1);
-  return examined.map((one) =>
+  const diagnosed = examined.map((one) =>
     withIncident(withoutCookieCopy(one, givenUp), diagnose(one.node, facts), isAlone(one.node)),
   );
+  const running = targets.filter((node) => inspected.get(node)?.machine.probe?.service === 'active');
+  const isSound = (name: string) => diagnosed.some((one) => one.node === name && firstFailure(one) === undefined);
+  // Only a node without a failed check lacks an explanation. The others may let the requests of `health` hang.
+  const needsHealth = !standalone && targets.some(({ name }) => isSound(name));
+  const [symptoms = [], ...logs] = await Promise.all([
+    needsHealth ? askHealth?.().catch(asUnknown) : undefined,
+    ...running.map(
+      async (node): Promise<[string, HeardLog]> => [node.name, await hearLog(node, answersHttp(node.name, diagnosed))],
+    ),
+  ]);
+  return withWarnings(diagnosed, new Map(logs), symptoms, Date.now());
 }
+
+const answersHttp = (name: string, examined: readonly ExaminedNode[]): boolean =>
+  examined.some(
+    ({ node, branches }) =>
+      node === name &&
+      branches.some(({ items }) => items.some((item) => item.name === 'user' && item.level !== 'failed')),
+  );
 
 /** Every check of a node that is named by an address or an alias would fail, and advise to start a node of that name. */
 async function checkName(
@@ -240,10 +266,21 @@ function treeOf(examined: ExaminedNode, paint: Paint): string {
       ({ name, level }) => (level === 'skipped' || level === 'warning') && (name === 'alarms' || name === 'vhosts'),
     )
     .map(({ name }) => name);
+  const symptoms = new Set(
+    examined.branches.find(({ title }) => title === symptomsTitle)?.items.map(({ name }) => name),
+  );
+  const warns = examined.branches.some(({ items }) =>
+    items.some(({ name, level }) => name === 'warnings' && level === 'warning'),
+  );
+  const doubts = [
+    symptoms.size > 0 && `Still open: what health reports (${[...symptoms].join(', ')}).`,
+    warns && 'The broker repeats warnings or errors: read them above.',
+    unknown.length > 0 && `Not checked: ${unknown.join(', ')}.`,
+  ].filter(Boolean);
   const passed =
-    unknown.length === 0
+    doubts.length === 0
       ? paint('  No check failed.', 'good')
-      : paint(`  Not checked: ${unknown.join(', ')}. No other check failed.`, 'active');
+      : paint(`  ${doubts.join(' ')}${symptoms.size > 0 ? '' : ' No other check failed.'}`, 'active');
   const verdict =
     first === undefined
       ? [passed]

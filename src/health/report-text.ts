@@ -16,9 +16,10 @@ import { probeLines } from './probe/results.js';
 import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
-export function reportText(report: HealthReport, colour: boolean): string {
+export function reportText(report: HealthReport, colour: boolean, details = false): string {
   const paint = painter(colour);
-  const { passed, notChecked } = report;
+  const { passed } = report;
+  const notChecked = report.notChecked.filter(({ isUsual }) => details || !isUsual);
   const sections = [
     [heading(report, paint), ...(report.run === undefined ? [] : runLines(report.run).map((line) => visible(line)))],
     ...findingSections(report, paint),
@@ -32,8 +33,11 @@ export function reportText(report: HealthReport, colour: boolean): string {
             'faint',
           ),
         ],
-    undetectableLines(report, paint),
+    details ? undetectableLines(report, paint) : [],
     notChecked.length === 0 ? [] : ['not checked', ...notCheckedLines(notChecked)],
+    notChecked.length < report.notChecked.length
+      ? [paint('Add --details to see all that was not checked.', 'faint')]
+      : [],
   ];
   return sections
     .filter((section) => section.length > 0)

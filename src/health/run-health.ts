@@ -32,6 +32,7 @@ export interface HealthContext {
     readonly nagios: boolean;
     readonly probe: boolean;
     readonly 'amqp-url': string | undefined;
+    readonly details: boolean;
     readonly vhost: string;
     readonly queues: readonly string[] | undefined;
     readonly 'min-consumers': number | undefined;
@@ -73,7 +74,8 @@ export function runHealth(context: HealthContext): Result {
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json')
         await print(visibleJson(JSON.stringify(reportJson(await withNotes()), null, 2)));
-      else if (!flags.quiet && !flags.silent) await print(folded(reportText(await withNotes(), colour.stdout)));
+      else if (!flags.quiet && !flags.silent)
+        await print(folded(reportText(await withNotes(), colour.stdout, flags.details)));
       else if (report.findings.length > 0) await print(folded(findingsText(report, colour.stdout)));
       const hint = report.nodes.some(({ running }) => running) ? undefined : targetHint(settings, flags.node);
       if (hint && outputFormat === 'text' && !flags.nagios) await print(folded(`\n${hint}`));
@@ -124,6 +126,14 @@ function repeatedly(context: HealthContext, checks: HealthOptions, every: number
 export function configuredOptions(settings: Settings): HealthOptions {
   const context = { settings, flags: { skip: undefined } };
   return { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value, diagnoses: true };
+}
+
+/** The findings and notes that `doctor` tries to explain. It makes the skipped checks itself, or has nothing to add to them. */
+export async function findSymptoms({ cluster, settings }: Pick<HealthContext, 'cluster' | 'settings'>) {
+  const options = configuredOptions(settings);
+  const skip = [...options.skip, 'clock', 'certificates', 'feature-flags', 'deprecated-features', 'unroutable'];
+  const { findings, notes = [] } = await takeHealth(cluster, { ...options, skip });
+  return [...findings, ...notes];
 }
 
 interface CheckChoice {

@@ -174,6 +174,7 @@ export function skippedChecks({ skip, limits, queues, diagnoses }: HealthOptions
     ...off,
     // A monitoring system gets no notes, and notes alone are not worth a list of all queues.
     ...onlyNotes.filter((check) => !diagnoses || (flowChecks.some((one) => one === check) && !listsQueues)),
+    ...(listsQueues ? [] : ['unaccounted', 'full']),
     // It shares the login of that check, and must not cause one by itself.
     ...(off.includes('clock') ? ['memory-limit'] : []),
     ...(queues ? [] : ['queues']),

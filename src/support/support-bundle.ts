@@ -66,7 +66,7 @@ async function buildBundle({ cluster, settings, flags }: BundleContext, client: 
   const parts = await Promise.all([
     orMissing({ item: 'health' }, async () => {
       const report = await takeHealth(cluster, configuredOptions(settings));
-      return reportFiles('health', folded(reportText(report, false)), reportJson(report));
+      return reportFiles('health', folded(reportText(report, false, true)), reportJson(report));
     }),
     orMissing({ item: 'doctor' }, async () => {
       const examined = await examine(cluster, settings, []);

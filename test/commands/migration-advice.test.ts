@@ -35,7 +35,7 @@ it('import_definitions with ha-mode on 4.x names migrate-queues', async () => {
 function healthText(version: string, parts: Partial<HealthReport>): string {
   const nodes = [{ name: 'rabbit@mq1', running: true, version }];
   const report = { cluster: 'prod', level: 'ok', nodes, findings: [], passed: [], notChecked: [], ...parts };
-  return reportText(report as HealthReport, false);
+  return reportText(report as HealthReport, false, true);
 }
 
 it('health names migrate-queues if the broker reports mirroring', async () => {

@@ -48,8 +48,8 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
   test('passes every check on a healthy node', async () => {
     const { code, bad, items } = await doctor();
     expect({ code, bad }).toEqual({ code: 0, bad: [] });
-    // The log may still show clients that an earlier file has killed.
-    expect(items.map(({ name }) => name).filter((name) => name !== 'disconnects')).toEqual([
+    // The log may still show what an earlier file has done.
+    expect(items.map(({ name }) => name).filter((name) => !['disconnects', 'rare warnings'].includes(name))).toEqual([
       ...['SSH', 'root', 'package', 'cookie', 'disk', 'service', 'epmd', 'clock', 'log'],
       ...[first.node, 'cookie', 'name', 'port', 'HTTP', 'user', 'proxy', 'alarms', 'vhosts', 'memory-limit', 'clients'],
     ]);

@@ -67,6 +67,8 @@ withLab('trixie', 'nothing passes without data', (lab) => {
       'file-descriptors',
       'dropped',
       'unconsumed',
+      'unaccounted',
+      'full',
       'stalled',
       'requeued',
       'hoarded',

@@ -1,4 +1,4 @@
-import { logEntries } from '../facts/log-entries.js';
+import { logEntries, timeOfEntry } from '../facts/log-entries.js';
 
 /** An entry that `select_refusals` keeps. */
 export interface ClientEntry {
@@ -26,9 +26,7 @@ interface LoggedConnection {
  */
 export function parseEntry(line: string, zone: string): ClientEntry | undefined {
   const [entry] = logEntries(line.replace(/^\?/, ''));
-  const [, day, clock, offset = zone] =
-    /^(\S+)[ T]([\d:]{8}(?:\.\d+)?)(Z|[+-]\d\d:\d\d)?/.exec(entry?.time ?? '') ?? [];
-  const time = Date.parse(`${day}T${clock}${offset}`);
+  const time = timeOfEntry(entry?.time ?? '', zone);
   if (entry === undefined || Number.isNaN(time)) return undefined;
   const text = entry.text.replaceAll('\x1f', '\n');
   const mayBeForged = line.startsWith('?');

@@ -10,7 +10,7 @@ import { type ConsumerTimeout, parseConsumerTimeouts } from './consumer-timeouts
 import { type Disconnect, parseDisconnect } from './disconnects.js';
 import { parseRefusal, type Refusal } from './refusal.js';
 
-type LoggingNode = Pick<Node, 'host' | 'name'>;
+export type LoggingNode = Pick<Node, 'host' | 'name'>;
 
 /** Reads the refusals of the last hour from a node's log. See `readClientLog`. */
 export const readRefusals = async (node: LoggingNode, logFiles: readonly string[], now: number) =>
@@ -29,31 +29,9 @@ export interface ClientLog {
  * Reads what a node's log says about its clients. `now` is this machine's time in ms, and the times of the result
  * follow that clock. Throws CheckFailed if there is no readable log, and the errors of `runAsOwner`.
  */
-export async function readClientLog(
-  { host, name }: LoggingNode,
-  logFiles: readonly string[],
-  now: number,
-): Promise<ClientLog> {
-  const argv = ['sh', '-c', refusalsScript, 'rabbitctl', name, ...logFiles];
-  const { container } = host;
-  const hasNoFile = container !== undefined && logFiles.length > 0 && !logFiles.some((file) => file.startsWith('/'));
-  let output = hasNoFile ? undefined : await runAsOwner(host, argv, { deadline: 30_000 });
-  if (container !== undefined && output?.code !== 0) {
-    const { text, isShortened } = await readContainerLog(container, { lines: 20_000 });
-    // A broker that logs elsewhere prints only its banner.
-    if (!/\d{4}-\d\d-\d\d[ T][\d:]{8}.*<\d+\.\d+\.\d+>/.test(text))
-      throw new CheckFailed(`${name} logs neither to a file that rabbitctl can read nor to its console`);
-    output = await host.run(['sh', '-c', consoleScript], {
-      input: isShortened ? withoutCutEntry(text) : text,
-      deadline: 30_000,
-    });
-  }
-  const { code, stdout = '', stderr = '' } = output ?? {};
-  const [clock = '', ...lines] = stdout.trim().split('\n');
-  const [seconds = '', zone = ''] = clock.split(' ');
-  const ahead = Number.parseFloat(seconds) * 1000 - now;
-  if (code !== 0 || Number.isNaN(ahead))
-    throw new CheckFailed(`${name} has no log file or journal that rabbitctl can read`, { hint: stderr.trim() });
+export async function readClientLog(node: LoggingNode, logFiles: readonly string[], now: number): Promise<ClientLog> {
+  const filter = `${script('checks/applications/scripts/select-refusals.sh')}select_refusals`;
+  const { lines, zone, ahead } = await readSelected(node, logFiles, now, { onNode: refusalsScript, filter });
   const onOurClock = <T extends Pick<Refusal, 'times'>>(entry: T): T => ({
     ...entry,
     times: entry.times.map((time) => time - ahead),
@@ -68,7 +46,38 @@ export async function readClientLog(
   };
 }
 
-const consoleScript = `date '+%s.%N %z'; export LC_ALL=C${script('checks/applications/scripts/select-refusals.sh')}select_refusals`;
+/**
+ * Returns the lines that `onNode` selects from a node's log, or `filter` from its container's, with the machine's time
+ * zone and the ms by which its clock is ahead. Throws like `readClientLog`.
+ */
+export async function readSelected(
+  { host, name }: LoggingNode,
+  logFiles: readonly string[],
+  now: number,
+  { onNode, filter }: { readonly onNode: string; readonly filter: string },
+) {
+  const argv = ['sh', '-c', onNode, 'rabbitctl', name, ...logFiles];
+  const { container } = host;
+  const hasNoFile = container !== undefined && logFiles.length > 0 && !logFiles.some((file) => file.startsWith('/'));
+  let output = hasNoFile ? undefined : await runAsOwner(host, argv, { deadline: 30_000 });
+  if (container !== undefined && output?.code !== 0) {
+    const { text, isShortened } = await readContainerLog(container, { lines: 20_000 });
+    // A broker that logs elsewhere prints only its banner.
+    if (!/\d{4}-\d\d-\d\d[ T][\d:]{8}.*<\d+\.\d+\.\d+>/.test(text))
+      throw new CheckFailed(`${name} logs neither to a file that rabbitctl can read nor to its console`);
+    output = await host.run(['sh', '-c', `date '+%s.%N %z'; export LC_ALL=C${filter}`], {
+      input: isShortened ? withoutCutEntry(text) : text,
+      deadline: 30_000,
+    });
+  }
+  const { code, stdout = '', stderr = '' } = output ?? {};
+  const [clock = '', ...lines] = stdout.trim().split('\n');
+  const [seconds = '', zone = ''] = clock.split(' ');
+  const ahead = Number.parseFloat(seconds) * 1000 - now;
+  if (code !== 0 || Number.isNaN(ahead))
+    throw new CheckFailed(`${name} has no log file or journal that rabbitctl can read`, { hint: stderr.trim() });
+  return { lines, zone, ahead };
+}
 
 export const refusalsScript = script('checks/applications/scripts/logged-refusals.sh');
 

@@ -35,15 +35,22 @@ export function logEntries(log: string): readonly LogEntry[] {
   return entries;
 }
 
-const linePrefix = /^(\d{4}-[\d :.+TZ-]{5,30}) \[(\w+)\](?: <[\d.]+>)?/;
+const linePrefix = /^(\d{4}-[\d :.+TZ-]{5,30}|\d{10,16}) \[(\w+)\](?: <[\d.]+>)?/;
 const oldLine = /^\d{4}-[\d-]+ [\d:]+\.\d{3} \[/;
+
+/** Returns ms, or NaN. `zone`, such as `+0100`, is for the times of 3.8, which have none. */
+export function timeOfEntry(time: string, zone: string): number {
+  const [, day, clock, offset = zone] = /^(\S+)[ T]([\d:]{8}(?:\.\d+)?)(Z|[+-]\d\d:\d\d)?/.exec(time) ?? [];
+  return Date.parse(`${day}T${clock}${offset}`);
+}
 
 /** The settings can rename the keys. */
 function fieldsOfJson(line: string): Partial<LogEntry> {
   if (!line.startsWith('{"') || !isJson(line)) return {};
   const record: Record<string, unknown> = JSON.parse(line);
   const texts = Object.values(record).filter((value) => typeof value === 'string');
-  const time = texts.find((text) => /^\d{4}-[\d :.+TZ-]+$/.test(text)) ?? '';
+  const epoch = Object.values(record).find((value) => typeof value === 'number' && value > 1e9);
+  const time = texts.find((text) => /^\d{4}-[\d :.+TZ-]+$/.test(text)) ?? String(epoch ?? '');
   const [longest = ''] = texts.filter((text) => text !== time).toSorted((one, other) => other.length - one.length);
   return { time, level: String(record.level ?? ''), text: String(record.msg ?? longest) };
 }

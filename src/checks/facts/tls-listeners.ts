@@ -22,6 +22,8 @@ export interface BrokenListener {
   readonly port: number;
   readonly label: string;
   readonly isHttps: boolean;
+  /** It serves the other nodes, with the options of the Erlang distribution. */
+  readonly isDistribution?: boolean;
   readonly reason: string;
   /** It is silent, or dislikes the versions or ciphers on offer. So it may be busy, or work for other clients. */
   readonly mayServeOthers: boolean;
@@ -96,6 +98,7 @@ async function reach(
     if (!(error instanceof HandshakeFailed)) throw error;
     const { code, name: kind } = (error.cause ?? {}) as Partial<NodeJS.ErrnoException>;
     const mayServeOthers = kind === 'TimeoutError' || /_ALERT_|_TOO_SMALL|_UNSUPPORTED_|_LEGACY_/.test(String(code));
-    return { port, label, isHttps, reason: error.message, mayServeOthers };
+    const isDistribution = listener.protocol === 'clustering/ssl';
+    return { port, label, isHttps, isDistribution, reason: error.message, mayServeOthers };
   }
 }

@@ -3,7 +3,7 @@ import { CheckFailed } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { askEach, type NamedNode } from '../facts/node-queries.js';
 import { membersOf, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.js';
-import { formatNumber, type HealthFinding, mergeOutcomes, notChecked, type Outcome, outcome } from '../finding.js';
+import { formatNumber, type HealthFinding, notChecked, type Outcome, outcome } from '../finding.js';
 import { limitScript, readMachineOnce } from './clock.js';
 
 /** Finds members that the kernel would kill before their memory alarm. */
@@ -15,9 +15,18 @@ export async function checkMemoryLimits({ nodes, apiOnly }: Snapshot): Promise<O
     if (row?.mem_limit === undefined) throw new CheckFailed(whyUnreported('memory', member.name, nodes));
     return checkMemoryLimit(member, row, async () => (await readMachineOnce(member, nodes)).rest);
   });
-  const unknown = unchecked.map(({ node, error }) => notChecked(['memory-limit'], error.message, node.name));
-  return mergeOutcomes([outcome(found), ...unknown]);
+  return outcome(
+    found,
+    unchecked.map(({ node, error }) => ({
+      check: 'memory-limit',
+      node: node.name,
+      reason: error.message,
+      ...(error instanceof HiddenControlGroup && { isUsual: true }),
+    })),
+  );
 }
+
+class HiddenControlGroup extends CheckFailed {}
 
 /** Compares a node's alarm with the limit of its control group. Throws CheckFailed if either is unknown, and like Host.run. */
 export async function checkMemoryLimit(
@@ -29,7 +38,7 @@ export async function checkMemoryLimit(
   if (typeof alarm !== 'number' || !/^\d+$/.test(String(pid)))
     throw new CheckFailed('the node does not report its memory alarm and its process');
   const stdout = await read();
-  if (!/^end$/m.test(stdout)) throw new CheckFailed("the broker's control group is not visible");
+  if (!/^end$/m.test(stdout)) throw new HiddenControlGroup("the broker's control group is not visible");
   const limit = Math.min(...[...stdout.matchAll(/limit (\d+)$/gm)].map(([, bytes]) => Number(bytes)));
   if (alarm < limit) return [];
   const mebibytes = (bytes: number) => formatNumber(Math.floor(bytes / 2 ** 20));

@@ -12,10 +12,10 @@ export async function judgeBrokenListeners(
   asksNode: boolean,
 ): Promise<readonly HealthFinding[]> {
   const { name: node } = member;
-  // The listeners of all protocols but HTTPS share one key.
+  // The listeners of all protocols but HTTPS and the distribution share one key.
   const keys = new Map<number, Promise<Key | undefined>>();
   const keyOf = (listener: BrokenListener) => {
-    const id = listener.isHttps ? listener.port : 0;
+    const id = listener.isHttps || listener.isDistribution ? listener.port : 0;
     if (asksNode && !keys.has(id)) keys.set(id, askAboutKey(member, listener).catch(asUnknown));
     return keys.get(id);
   };
@@ -51,8 +51,11 @@ interface Key {
 const question = script('checks/nodes/scripts/tls-key.erl').replace(/\n\s*/g, ' ').trim();
 
 /** The broker reads the files itself, so the answer holds for its user, and the key stays on the machine. */
-async function askAboutKey({ node }: NamedNode, { port, isHttps }: BrokenListener): Promise<Key | undefined> {
-  const code = `Port = ${port}, IsHttps = ${isHttps}, ${question}`;
+async function askAboutKey(
+  { node }: NamedNode,
+  { port, isHttps, isDistribution = false }: BrokenListener,
+): Promise<Key | undefined> {
+  const code = `Port = ${port}, IsHttps = ${isHttps}, IsDistribution = ${isDistribution}, ${question}`;
   const { stdout } = await node.tool('rabbitmqctl', ['eval', code], { quiet: true, deadline: 30_000 });
   const [, word, file = ''] = /^key (\w+) (.*)$/m.exec(stdout) ?? [];
   const verdict = verdicts.find((one) => one === word);

@@ -1,4 +1,4 @@
-// Finds queues that drop messages, and queues that grow without a consumer.
+// What a queue gets is delivered, held or dropped. This finds the queues where it does not add up, or only grows.
 
 import { printJson } from '../../api/json.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
@@ -11,7 +11,7 @@ import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { lengthLimitsOf } from '../../queues/rules/room.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { flowCounters, growthOf, recently, recentQuery, totalOf } from '../facts/flows.js';
+import { flowCounters, growthOf, recently, recentQuery, samplesOf, totalOf } from '../facts/flows.js';
 import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.js';
 import { askEach } from '../facts/node-queries.js';
 import type { ScannedQueue } from '../facts/queue-scan.js';
@@ -29,6 +29,8 @@ import {
   queueSubjects,
   type Thresholds,
 } from '../finding.js';
+import { asFull, type FullQueue, fullColumns, fullOutcome } from './full-queues.js';
+import { heldColumns, heldIn, judgeHeld } from './held-messages.js';
 
 const { taken } = flowCounters;
 
@@ -46,7 +48,7 @@ const mostMeasured = 10;
 
 interface Suspect {
   readonly queue: Queue;
-  /** The limits that can have removed messages: `message-ttl 500`. */
+  /** The limits that can have removed messages: `message-ttl 500`. Without any, only a loss that goes on counts. */
   readonly causes: readonly string[];
   readonly deadLetterExchange: string | undefined;
 }
@@ -59,14 +61,19 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
   const suspects: Suspect[] = [];
   const unconsumed: Queue[] = [];
   const unknown: Queue[] = [];
+  const held: Queue[] = [];
+  const full: FullQueue[] = [];
   return {
-    columns: wantsDrops ? [...growthColumns, ...dropColumns] : wants(limits.unconsumed) ? growthColumns : [],
+    columns: [...growthColumns, ...heldColumns, ...fullColumns, ...(wantsDrops ? dropColumns : [])],
     visit({ queue, hasStatistics }: ScannedQueue): void {
       if (queue.type === 'stream') return;
       if (!hasStatistics) {
         unknown.push(queue);
         return;
       }
+      if (heldIn(queue) > 0) held.push(queue);
+      const filled = asFull(queue, version);
+      full.push(...filled);
       const policy = asRecord(queue.effective_policy_definition);
       const { exchange } = deadLetterRoute(queue.arguments, policy);
       // A queue that only delays its messages has no consumer by design.
@@ -75,16 +82,22 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
       if (queue.consumers === 0 && (rateOf(queue, 'messages') ?? 0) > 0 && !isDelay && !isPolled)
         unconsumed.push(queue);
       if (!wantsDrops || exchange === '' || unaccounted(queue, totalOf) <= 0) return;
+      // The server does not count what consumers of AMQP 1.0 or MQTT take.
+      if (queue.consumers !== 0 && totalOf(queue.message_stats, 'deliver_get') === 0) return;
       const causes = causesOfDrops(queue, version);
-      if (causes.length > 0) suspects.push({ queue, causes, deadLetterExchange: exchange });
+      const isLosing = presentRate(queue.message_stats, 'publish') > 0 && unaccounted(queue, totalOf) > lagOf(queue);
+      if (causes.length > 0 || (isLosing && filled.length === 0))
+        suspects.push({ queue, causes, deadLetterExchange: exchange });
     },
     async judge(): Promise<Outcome> {
-      if (statisticsModeOf(overview) !== 'rates') return notChecked(['dropped', 'unconsumed'], whyNoRates(overview));
+      const checks = ['dropped', 'unconsumed', 'unaccounted', 'full'] as const;
+      if (statisticsModeOf(overview) !== 'rates') return notChecked(checks, whyNoRates(overview));
       const reason = `unknown for ${joinQueueNames(unknown)}, because ${queueWithoutStatistics}`;
       return mergeOutcomes([
-        await judgeSuspects(node.api, suspects, limits),
+        ...(await Promise.all([judgeSuspects(node.api, suspects, limits), judgeHeld(node.api, held)])),
+        fullOutcome(full),
         unconsumedOutcome(unconsumed, limits),
-        notChecked(unknown.length === 0 ? [] : ['dropped', 'unconsumed'], reason),
+        notChecked(unknown.length === 0 ? [] : checks, reason),
       ]);
     },
   };
@@ -102,9 +115,11 @@ const presentRate = (counters: unknown, name: string): number => rateOf(counters
 const presentLoss = ({ message_stats: stats, messages_details: growth }: Queue): number =>
   presentRate(stats, 'publish') - presentRate(stats, 'deliver_get') - Number(asRecord(growth).rate ?? 0);
 
+/** The length of a queue is sampled up to 5 s later than its counters, so this many messages may only seem to be missing. */
+const lagOf = ({ message_stats: stats }: Queue): number =>
+  7.5 * Math.max(presentRate(stats, 'publish'), presentRate(stats, 'deliver_get'));
+
 function causesOfDrops(queue: Queue, version: string): readonly string[] {
-  // The server does not count what consumers of AMQP 1.0 or MQTT take.
-  if (queue.consumers !== 0 && totalOf(queue.message_stats, 'deliver_get') === 0) return [];
   const policy = asRecord(queue.effective_policy_definition);
   const { maxLength, maxBytes, overflow } = lengthLimitsOf(queue, policy, version);
   const given = limitOf('delivery-limit', queue.arguments, policy);
@@ -123,7 +138,8 @@ function causesOfDrops(queue: Queue, version: string): readonly string[] {
 
 /** The totals prove nothing: they include old purges, and a node that restarts forgets its part of them. */
 async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits: Thresholds): Promise<Outcome> {
-  const rank = ({ queue, deadLetterExchange }: Suspect) => [
+  const rank = ({ queue, causes, deadLetterExchange }: Suspect) => [
+    Number(causes.length > 0),
     Number(deadLetterExchange === undefined && presentLoss(queue) > 0),
     Number(deadLetterExchange === undefined),
     presentLoss(queue),
@@ -137,7 +153,7 @@ async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits
     return count > 0 ? [{ ...suspect, count }] : [];
   });
   const [failed] = unchecked.filter(({ error }) => !(error instanceof NotFound));
-  const rest = sorted.slice(mostMeasured).map(({ queue }) => queue);
+  const rest = sorted.slice(mostMeasured).flatMap(({ queue, causes }) => (causes.length > 0 ? [queue] : []));
   const gap = mergeOutcomes([
     failed === undefined ? outcome([]) : notChecked(['dropped'], failed.error.message),
     notChecked(
@@ -150,7 +166,7 @@ async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits
   if (worst === undefined) return gap;
   const shown = joinTexts(dropping, ({ queue, count, causes, deadLetterExchange: exchange }) => {
     const dead = exchange === undefined ? '' : `; its dead letter exchange ${exchange} is missing or has no binding`;
-    return `${queueName(queue.vhost, queue.name)} (about ${formatNumber(count)}; ${causes.join(' or ')}${dead})`;
+    return `${queueName(queue.vhost, queue.name)} (about ${formatNumber(count)}; ${causes.join(' or ') || 'no limit of the queue explains it'}${dead})`;
   });
   const note = noteOrFinding(limits, {
     check: 'dropped',
@@ -158,23 +174,33 @@ async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits
     objects: queueSubjects(dropping.map(({ queue }) => queue)),
     problem: `queues without a dead letter queue have dropped messages ${recently}: ${shown}`,
     advice: lines(
-      'Purged and rejected messages count too. Add consumers, or raise the limit.',
+      worst.causes.length > 0
+        ? 'Purged and rejected messages count too. Add consumers, or raise the limit.'
+        : 'Check whether consumers reject messages without requeueing them, or publishers set the property expiration. Messages that consumers of AMQP 1.0 or MQTT take count too.',
       keepAdvice(worst.queue, worst.deadLetterExchange),
     ),
   });
   return mergeOutcomes([note, gap]);
 }
 
-async function recentDrops(api: ManagementApi, { queue, deadLetterExchange }: Suspect): Promise<number> {
+async function recentDrops(api: ManagementApi, { queue, causes, deadLetterExchange }: Suspect): Promise<number> {
   const { vhost = '/', name = '' } = queue;
   if (deadLetterExchange !== undefined && (await hasBinding(api, vhost, deadLetterExchange))) return 0;
   const query = { ...recentQuery, columns: 'vhost,messages_details,message_stats' };
   const recent: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
   const count = Math.min(unaccounted(recent, growthOf), unaccounted(queue, totalOf));
-  // The length of a queue is sampled up to 5 s later than its counters, so recent traffic may only seem to be missing.
-  const traffic = ['publish', 'deliver_get'].map((counter) => presentRate(queue.message_stats, counter));
-  return count > 7.5 * Math.max(...traffic) ? count : 0;
+  return count > lagOf(queue) && (causes.length > 0 || keepsLosing(recent)) ? count : 0;
 }
+
+/** A purge or a restart leaves one step in the counters. A real loss shows in each third of the last 45 s. */
+const keepsLosing = (recent: Queue): boolean =>
+  [0, 3, 6].every(
+    (from) =>
+      unaccounted(recent, (counters, name) => {
+        const samples = samplesOf(counters, name);
+        return (samples[from]?.sample ?? 0) - (samples[from + 3]?.sample ?? 0);
+      }) > 0,
+  );
 
 async function hasBinding(api: ManagementApi, vhost: string, exchange: string): Promise<boolean> {
   try {

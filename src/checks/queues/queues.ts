@@ -42,7 +42,7 @@ import { stuckChecks } from './stuck-texts.js';
 import { type Doubt, type Doubts, stuckWatcher } from './stuck-work.js';
 
 /** The checks that need the rates of queues. */
-export const flowChecks = ['dropped', 'unconsumed', ...stuckChecks] as const;
+export const flowChecks = ['dropped', 'unconsumed', 'unaccounted', 'full', ...stuckChecks] as const;
 
 /**
  * Finds queues and streams that are down, leaderless or long, or have unsynchronised mirrors or many unacknowledged

@@ -57,11 +57,10 @@ async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNo
   if (dropped + returned <= 0) return outcome([]);
   const measure: Measure = rate > 0 ? (all, counter) => rateOf(all, counter) ?? 0 : totalOf;
   const mayDelay = overview.exchange_types?.some(({ name }) => name === delayingType) === true;
+  const gaps = rate > 0 ? busyExchanges(api, measure) : busyExchanges(api, growthOf, recentQuery);
   const [all = [], counting = []] = await Promise.all([
-    // With that plugin, the gaps decide. So they must be known, and of the same time.
-    mayDelay
-      ? busyExchanges(api, rate > 0 ? measure : growthOf, rate > 0 ? {} : recentQuery)
-      : busyExchanges(api, measure).catch(asUnknown),
+    // With that plugin, the gaps decide, so they must be known.
+    mayDelay ? gaps : gaps.catch(asUnknown),
     publishersOf(api, measure).catch(asUnknown),
   ]);
   const leaking = all.filter(({ type, gap }) => gap > 0 && type !== delayingType);
@@ -70,13 +69,15 @@ async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNo
   const amount = Math.min(dropped + returned, hasDelayed ? sumOfGaps(leaking) : Number.POSITIVE_INFINITY);
   if (amount <= 0) return outcome([]);
   const publishers = hasDelayed ? [] : counting;
-  // A direct reply leaves the default exchange without reaching a queue, so that one is named only for the rest.
+  // A direct reply leaves the default exchange without reaching a queue, so that one is named only if its gap fits the rest.
   const named = leaking.filter(({ name }) => name !== '');
   const explained = sumOfGaps(named);
-  const exchanges = explained >= amount * 0.8 ? named : leaking;
+  const fitsDefault = sumOfGaps(leaking) <= amount * 1.25;
+  const exchanges = explained < amount * 0.8 && fitsDefault ? leaking : named;
   const mayBeReplies =
     hasFeature(overview.rabbitmq_version ?? '', 'direct_replies_count_as_unroutable') &&
-    exchanges.some(({ name }) => name === '');
+    explained < amount * 0.8 &&
+    leaking.some(({ name }) => name === '');
   const fate = returned === 0 ? 'dropped' : dropped === 0 ? 'returned' : 'dropped or returned';
   const what = rate > 0 ? `messages a second reach no queue and are ${fate}` : `messages were ${fate} ${recently}`;
   const where = exchanges.map(({ vhost, name }) => queueName(vhost, name || '(default)'));
@@ -90,7 +91,7 @@ async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNo
     ],
     problem: [
       `${formatNumber(amount)} ${what}`,
-      `exchange: ${joinNames(where) || 'unknown'}`,
+      `exchange: ${joinNames(where) || 'unknown, because the counters of the exchanges do not tell'}`,
       `publisher: ${joinNames(publishers) || (hasDelayed ? 'unknown, because delayed messages count alike' : 'unknown, or no longer connected')}`,
     ].join('; '),
     advice: lines(

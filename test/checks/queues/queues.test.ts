@@ -96,7 +96,15 @@ test('reports a failed queue list and skips a forbidden one', async () => {
   const hidden = await healthOf([{ answers: { 'GET queues': new NotPermitted('mon may not see queues') } }]);
   expect(hidden).toMatchObject({
     level: 'ok',
-    notChecked: ['leaders', 'leases', 'queue-length', 'unacknowledged', 'deprecated-features'].map((check) => ({
+    notChecked: [
+      'leaders',
+      'leases',
+      'queue-length',
+      'unacknowledged',
+      'unaccounted',
+      'full',
+      'deprecated-features',
+    ].map((check) => ({
       check,
     })),
   });
@@ -136,14 +144,14 @@ test('asks a new queue for its totals, and passes nothing if it has none', async
   ];
   expect(await healthOf([{ answers: { 'GET queues': list } }])).toMatchObject({
     findings: [{ value: 1500 }],
-    notChecked: [],
+    notChecked: [{ check: 'unaccounted' }, { check: 'full' }],
   });
   const report = await healthOf([
     { version: '3.13.7', answers: { 'GET queues': [queue('new', { state: undefined })] } },
   ]);
   expect(
     report.notChecked.filter(({ reason }) => reason.startsWith('unknown for new')).map(({ check }) => check),
-  ).toEqual(['leaders', 'mirrors', 'queue-length', 'unacknowledged']);
+  ).toEqual(['leaders', 'mirrors', 'queue-length', 'unacknowledged', 'unaccounted', 'full']);
 });
 
 test('does not call a stream leaderless because the totals omit its node', async () => {

@@ -4,6 +4,7 @@
 node=$1
 . machines/broker/scripts/locate-broker.sh
 . machines/broker/scripts/boot-state.sh
+. checks/facts/scripts/dated-log.sh
 locate_broker
 
 # Prints the last $1 lines of its input, and with $2 the start of each earlier error and the lines that tell boots apart.
@@ -30,11 +31,11 @@ select_lines() {
 end_of_log() {
   earlier=0
   if tail -n 60 "$1" | grep -q '\[error\]' || is_boot_loop; then earlier=1; fi
-  select_lines 60 "$earlier" <"$1"
+  tail -n 3001 "$1" | with_dates | select_lines 60 "$earlier"
 }
 
 logs=$(ls -t "$log_dir/$node.log" "$log_dir/$node"_upgrade.log 2>/dev/null | head -2)
-[ -z "$service" ] || journalctl -u "$service" -o cat -n 3001 --no-pager 2>/dev/null | select_lines 60 0
+[ -z "$service" ] || read_journal 3001 | with_dates | select_lines 60 0
 output=$([ -z "$service" ] || systemctl cat "$service" 2>/dev/null | sed -n 's/^StandardOutput=//p' | tail -1 | cut -s -d: -f2-)
 # shellcheck disable=SC2010 # ls sorts by time
 for log in ${logs:-$(ls -t "$log_dir"/*.log 2>/dev/null | grep -v '@[^/]*$' | head -2)}; do

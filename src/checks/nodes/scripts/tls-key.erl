@@ -1,7 +1,14 @@
 %% Says whether the broker can use the key of its TLS listener at Port. It prints `key VERDICT FILE`, and never a secret.
 Own = [Config || App <- [rabbitmq_management, rabbitmq_prometheus, rabbitmq_web_mqtt, rabbitmq_web_stomp],
   Config <- [application:get_env(App, ssl_config, [])], proplists:get_value(port, Config) =:= Port],
-Options = hd(Own ++ [application:get_env(rabbit, ssl_options, []) || not IsHttps] ++ [[]]),
+%% The distribution has its options from -ssl_dist_optfile, which fills this table, or from -ssl_dist_opt.
+Distribution = fun() ->
+  try ets:lookup_element(ssl_dist_opts, server, 2) catch _:_ ->
+    Words = case init:get_argument(ssl_dist_opt) of {ok, Lists} -> lists:append(Lists); _ -> [] end,
+    [{list_to_atom(Name), Value} || {"server_" ++ Name, Value} <- lists:zip(["" | Words], Words ++ [""])]
+  end
+end,
+Options = hd([Distribution() || IsDistribution] ++ Own ++ [application:get_env(rabbit, ssl_options, []) || not IsHttps] ++ [[]]),
 CertFile = proplists:get_value(certfile, Options),
 KeyFile = proplists:get_value(keyfile, Options, CertFile),
 Entries = fun(File, IsCertificate) ->

@@ -1,0 +1,131 @@
+// Groups the warnings and errors of a broker's log by their wording, whether or not rabbitctl knows them.
+
+import { shorten } from '../../format/prose.js';
+import { script } from '../../ssh/script.js';
+import { hideInLog } from '../../text/hide-secrets.js';
+import { parseDisconnect } from '../applications/disconnects.js';
+import { type LoggingNode, readSelected } from '../applications/read-refusals.js';
+import { parseRefusal } from '../applications/refusal.js';
+import { crashReasons } from './crash-reasons.js';
+import { isAboutClient, logEntries, timeOfEntry } from './log-entries.js';
+
+export interface LogGroup {
+  readonly level: string;
+  readonly count: number;
+  /** In ms, on this machine's clock. */
+  readonly last: number;
+  /** The latest entry on one line, without secrets. Of a crash, only the reason. */
+  readonly text: string;
+  /** The whole entries, in which a caller can look for names. Not for display. */
+  readonly entries: readonly string[];
+  /** A client may have chosen some of its words. */
+  readonly isAboutClient: boolean;
+}
+
+/** Reads the groups since the node's last boot, the latest first. Throws like `readClientLog`. */
+export async function readLogGroups(node: LoggingNode, logFiles: readonly string[], now: number) {
+  const { lines, zone, ahead } = await readSelected(node, logFiles, now, {
+    onNode: script('checks/facts/scripts/logged-warnings.sh'),
+    filter: `${script('checks/facts/scripts/select-warnings.sh')}select_warnings`,
+  });
+  return groupWarnings(lines, zone, now + ahead).map((group) => ({ ...group, last: group.last - ahead }));
+}
+
+/** Groups the lines of `select_warnings`. Leaves out what healthy brokers write, and counts only the last hour of a group. */
+export function groupWarnings(lines: readonly string[], zone: string, now: number): readonly LogGroup[] {
+  const all = lines.flatMap((line) => parseLine(line, zone)).toSorted((one, other) => one.time - other.time);
+  const isInRestart = restartsIn(all);
+  const groups = new Map<string, Logged[]>();
+  for (const logged of all) {
+    if (!/^(warn|erro|crit|aler|emer)/.test(logged.level) || logged.isKnown || isInRestart(logged.time)) continue;
+    const key = shapeOf(logged.text);
+    groups.set(key, [logged, ...(groups.get(key) ?? [])]);
+  }
+  return [...groups.values()]
+    .flatMap((same) =>
+      same.slice(0, 1).map(({ level, time, text }) => ({
+        level,
+        count: Math.max(1, countOf(same.filter((one) => one.time > now - 3_600_000))),
+        last: time,
+        text,
+        entries: same.map(({ whole }) => whole),
+        isAboutClient: same.some((one) => one.isAboutClient),
+      })),
+    )
+    .toSorted((one, other) => other.last - one.last);
+}
+
+/** A process, its supervisor and its behaviour each report the same crash. */
+function countOf(same: readonly Logged[]): number {
+  const counts = new Map<string, number>();
+  for (const { whole, count } of same) {
+    const reporter = /^(?:\*\* |\s*crasher:|\s*supervisor:)/.exec(whole)?.[0] ?? '';
+    counts.set(reporter, (counts.get(reporter) ?? 0) + count);
+  }
+  return Math.max(0, ...counts.values());
+}
+
+type Logged = ReturnType<typeof parseLine>[number];
+
+function parseLine(line: string, zone: string) {
+  const [, count = '', joined = ''] = /^(\d+) (.*)/s.exec(line) ?? [];
+  const entries = logEntries(joined.replaceAll('\x1f', '\n'));
+  const [entry] = entries;
+  const time = timeOfEntry(entry?.time ?? '', zone);
+  if (entry === undefined || Number.isNaN(time)) return [];
+  const whole = entries.map(({ text }) => text).join('\n');
+  const prefixed = whole.replace(/^/gm, `2000-01-01 00:00:00.000000 [${entry.level}] <0.0.0> `);
+  const crash = crashReasons(prefixed).find(({ kind }) => kind === 'crash');
+  const text = crash ? `crash: ${crash.text}` : shorten(hideInLog(whole, []).replace(/\s+/g, ' ').trim(), 400);
+  // The checks of clients report these, with their remedies.
+  const single = `${entry.time} [${entry.level}] <0.0.0> ${whole.replaceAll('\n', '\x1f')}`;
+  const isReported = parseRefusal(single, zone) !== undefined || parseDisconnect(single, zone) !== undefined;
+  const isKnown = isReported || ofHealthyBrokers.some((pattern) => pattern.test(text));
+  return [
+    { count: Number(count), time, level: entry.level, text, whole, isKnown, isAboutClient: isAboutClient(entry) },
+  ];
+}
+
+/** Entries of one kind differ in names, numbers and Erlang terms. */
+const shapeOf = (text: string): string =>
+  text
+    .replace(/'[^']*'|"[^"]*"|\S*[\d@]\S*/g, '')
+    .replace(/[^a-z]+/gi, ' ')
+    .slice(0, 120);
+
+/**
+ * A restart causes warnings without number, on every member. So nothing counts before this node's last boot, nor from
+ * the stop of another member to its return. While a member stays away, its warnings do count.
+ */
+function restartsIn(all: readonly Logged[]): (time: number) => boolean {
+  const margin = 5000;
+  const spans: (readonly [from: number, until: number])[] = [];
+  const downSince = new Map<string, number>();
+  for (const { level, time, whole } of all) {
+    if (!/^(info|noti)/.test(level)) continue;
+    const [, peer = '', state] = /^rabbit on node (\S+) (up|down)$/.exec(whole) ?? [];
+    if (whole.startsWith('Server startup complete')) spans.push([0, time + margin]);
+    if (state === undefined) continue;
+    spans.push([(downSince.get(peer) ?? time) - margin, time + margin]);
+    if (state === 'up') downSince.delete(peer);
+    else downSince.set(peer, downSince.get(peer) ?? time);
+  }
+  return (time) => spans.some(([from, until]) => time >= from && time <= until);
+}
+
+/** From the logs of 3.13, 4.2 and 4.3 while clients come and go, declare and delete queues, and nodes are drained. */
+const ofHealthyBrokers = [
+  /^Deprecated features: /,
+  /^closing AMQP connection .*(?:client unexpectedly closed TCP connection|maintenance mode)/i,
+  /^Error on AMQP connection .* connection_forced/,
+  /^Channel error on connection .* operation \w+\.declare caused a channel exception not_found/,
+  /^Channel is stopping with \d+ pending publisher confirms/,
+  /^(?:This node is being put into maintenance|Suspended all listeners|Closed \d+ local|Resumed all listeners)/,
+  /^Message store \S+ rebuilding indices from scratch/,
+  /^.*: (?:worker exited with shutdown|await_condition - Leader node \S+ might be down\. Re-entering follower state\.)$/,
+  /^(?:Skipping leadership transfer|Mnesia->Khepri fallback handling: Mnesia function failed)/,
+  // A stream is deleted before its replicas have started.
+  /^\S+ \[osiris_replica_reader:init\/1\] osiris writer for .* is down/,
+  /^(?:\S+ \[osiris_replica:\S+ failed to start replica reader|rabbit_stream_coordinator: Error while starting replica)[^{]*\{+(?:(?:shutdown|bad_return_value|case_clause),\{*)*(?:normal|noproc|writer_unavailable|missing_file)\b/,
+  /^crash: (?:\{*noproc\b|.{0,30}\b(?:writer_unavailable|missing_file)\b)/,
+];

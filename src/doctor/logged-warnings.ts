@@ -1,0 +1,158 @@
+import { listLogFiles } from '../checks/applications/read-refusals.js';
+import { type DoctorItem, type ExaminedNode, failure, firstFailure, ok, warning } from '../checks/doctor-item.js';
+import { type LogGroup, readLogGroups } from '../checks/facts/log-groups.js';
+import { askEach, withoutResult } from '../checks/facts/node-queries.js';
+import { formatNumber, type HealthFinding, type HealthNote, type Subject } from '../checks/finding.js';
+import type { Node } from '../cluster/cluster.js';
+import { asUnknown } from '../errors.js';
+import { visible } from '../format/visible.js';
+import { commandToType, lines } from '../text/advice.js';
+
+export interface HeardLog {
+  /** Undefined if the log was not read. */
+  readonly groups?: readonly LogGroup[];
+  readonly items: readonly DoctorItem[];
+}
+
+/** Reads the warnings and errors of a running node. Over HTTP, the node says where its log is. */
+export async function hearLog(node: Node, answersHttp: boolean): Promise<HeardLog> {
+  const files = answersHttp ? await listLogFiles(node.api).catch(asUnknown) : undefined;
+  const { found, unchecked } = await askEach([node], () =>
+    readLogGroups(node, files?.get(node.name) ?? [], Date.now()),
+  );
+  if (unchecked.length === 0) return { groups: found, items: [] };
+  return { items: unchecked.map(({ error }) => withoutResult('warnings', error)) };
+}
+
+export type Symptom = HealthFinding | HealthNote;
+
+/**
+ * Adds the groups of each node's log, and the findings of `health` that are critical or send the reader here. A group
+ * that names the queue of a finding is shown with that finding, and only there.
+ */
+export function withWarnings(
+  examined: readonly ExaminedNode[],
+  logs: ReadonlyMap<string, HeardLog>,
+  symptoms: readonly Symptom[],
+  now: number,
+): readonly ExaminedNode[] {
+  const groupsAbout = ({ objects = [] }: Symptom, node: string) =>
+    (logs.get(node)?.groups ?? []).filter(({ entries }) => objects.slice(0, 50).some((one) => isNamed(one, entries)));
+  const explaining = (symptom: Symptom) => [...logs.keys()].filter((node) => groupsAbout(symptom, node).length > 0);
+  const failing = examined.filter(firstFailure).map(({ node }) => node);
+  const doctor = commandToType('doctor');
+  const asked = symptoms.filter(({ level, advice }) => level === 'critical' || advice.includes(doctor));
+  return examined.map(({ node, branches }) => {
+    const { groups, items: gaps = [] } = logs.get(node) ?? {};
+    const own = asked.filter((one) => (one.node ?? node) === node || explaining(one).includes(node));
+    const explained = own.flatMap((symptom) => groupsAbout(symptom, node));
+    const found = own.flatMap((symptom) => {
+      const about = groupsAbout(symptom, node);
+      const isAlike = (other: Symptom) => other.check === symptom.check && other.problem === symptom.problem;
+      if (own.find(isAlike) !== symptom) return [];
+      const problem = [symptom.node, symptom.problem].filter(Boolean).join(' ');
+      // The reader has followed that line already.
+      const advice = symptom.advice.split('\n').filter((line) => !line.includes(doctor));
+      if (about.length > 0) {
+        const logged = lines(problem, 'The log of this node says:', ...groupLines(about, now));
+        return [
+          (symptom.level === 'ok' ? warning : failure)(symptom.check, logged, lines(...meanings(about), ...advice)),
+        ];
+      }
+      const elsewhere = [...new Set([...explaining(symptom), ...failing])];
+      const cause =
+        elsewhere.length > 0
+          ? `For the likely cause, see the report on ${elsewhere.join(', ')}.`
+          : `doctor found no cause for this${groups === undefined ? ', but could not read the log' : ', and the log of this node does not name it'}.`;
+      return failing.includes(node) ? [] : [warning(symptom.check, lines(problem, cause), lines(...advice))];
+    });
+    const rest = (groups ?? []).filter((group) => !explained.includes(group) && group.last > now - 3_600_000);
+    const heard = [...gaps, ...judgeGroups(node, rest, now)];
+    const added = [
+      { title: 'its warnings and errors of the last hour', items: heard },
+      { title: symptomsTitle, items: found },
+    ];
+    const kept = branches.map(({ title, items }) => ({
+      title,
+      items: items.flatMap((item) => withoutRepeats(item, [...explained, ...rest.slice(0, mostShown)])),
+    }));
+    return { node, branches: [...kept, ...added.filter(({ items }) => items.length > 0)] };
+  });
+}
+
+export const symptomsTitle = 'what health reports';
+const mostShown = 8;
+
+/** The excerpt of the latest errors leaves out those that a group shows. */
+function withoutRepeats(item: DoctorItem, groups: readonly LogGroup[]): readonly DoctorItem[] {
+  const [heading, ...errors] = item.problem.split('\n');
+  if (item.name !== 'log' || item.level !== 'warning' || errors.length === 0) return [item];
+  const others = errors.filter((line) => !groups.some(({ text }) => text.startsWith(line.slice(20, 220))));
+  return [
+    { ...item, problem: others.length > 0 ? lines(heading, ...others) : 'recent errors, which are listed below' },
+  ];
+}
+
+/** Raft and streams put the name between underscores, and streams replace its other signs by one. */
+function isNamed({ kind, name }: Subject, entries: readonly string[]): boolean {
+  const forms = [
+    `'${name}'`,
+    `"${name}"`,
+    `_${name}'`,
+    ...(kind === 'queue' ? [`_${name.replace(/[^\w=-]/g, '_')}_1`] : []),
+  ];
+  return kind !== 'node' && entries.some((entry) => forms.some((form) => entry.includes(form)));
+}
+
+/** What was logged once or twice is shown too, because it may state a cause, but is no finding. */
+function judgeGroups(node: string, groups: readonly LogGroup[], now: number): readonly DoctorItem[] {
+  const repeated = groups.filter(({ count }) => count >= 3);
+  const rare = groups.filter(({ count }) => count < 3);
+  const more = `See the whole entries: ${commandToType('log_tail', [], { node, number: '500' })}`;
+  const item = (some: readonly LogGroup[], heading: string) => lines(heading, ...groupLines(some, now));
+  return [
+    ...(repeated.length > 0
+      ? [warning('warnings', item(repeated, 'the broker logs these repeatedly'), lines(...meanings(repeated), more))]
+      : []),
+    ...(rare.length > 0 ? [ok('rare warnings', item(rare, 'logged once or twice, which may be harmless'))] : []),
+  ];
+}
+
+function groupLines(groups: readonly LogGroup[], now: number): readonly string[] {
+  const shown = groups.slice(0, mostShown).map(({ count, last, level, text }) => {
+    const seconds = Math.max(0, Math.round((now - last) / 1000));
+    const ago = seconds < 120 ? `${seconds} s ago` : `${formatNumber(Math.round(seconds / 60))} min ago`;
+    return `${count === 1 ? 'once,' : `${formatNumber(count)} times, last`} ${ago}: [${level}] ${visible(text)}`;
+  });
+  return groups.length > mostShown ? [...shown, `and ${groups.length - mostShown} other kinds`] : shown;
+}
+
+/** Erlang reports the errors of the operating system by their short names, in whatever entry. */
+function meanings(groups: readonly LogGroup[]): readonly string[] {
+  const texts = groups.filter(({ isAboutClient }) => !isAboutClient).map(({ text }) => text);
+  const unexplained = texts.filter((text) => !streamPorts.test(text));
+  return [
+    ...(unexplained.length < texts.length ? [streamAdvice] : []),
+    ...systemErrors.flatMap(([pattern, meaning]) => {
+      const name = unexplained.map((text) => new RegExp(`\\b(?:${pattern})\\b`).exec(text)?.[0]).find(Boolean);
+      return name === undefined ? [] : [`${name} means that ${meaning}`];
+    }),
+  ];
+}
+
+const streamPorts = /could not connect (?:osiris to )?replica|connection_refused.*osiris_replica/;
+const streamAdvice =
+  'Streams replicate over their own TCP ports, by default 6000 to 6500 (stream.replication.port_range). Open these between all nodes, in both directions, and check that each node resolves the host names of the others.';
+
+const systemErrors = [
+  ['econnrefused', 'nothing listens at that address. Start the service there, or correct the host and port.'],
+  ['ehostunreach|enetunreach|etimedout', 'that address does not answer. Check firewalls and routes from this machine.'],
+  ['nxdomain', 'a host name does not resolve on this machine. Correct the name, DNS or /etc/hosts.'],
+  ['eaddrinuse', 'another process uses that port.'],
+  ['eacces|eperm', "the broker's user is denied access. Check the owner and mode of that file and its directories."],
+  ['enoent', 'a file or directory is missing.'],
+  ['enospc|edquot', 'a disk is full, or out of inodes.'],
+  ['erofs|eio', 'a file system is read-only or failing. See the log of the kernel.'],
+  ['emfile|enfile', 'the broker has run out of file descriptors. Raise LimitNOFILE, or close connections.'],
+  ['system_limit', 'Erlang has reached its limit of processes, ports or atoms.'],
+] as const;

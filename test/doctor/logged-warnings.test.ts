@@ -1,0 +1,129 @@
+import { execFileSync } from 'node:child_process';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { failure } from '../../src/checks/doctor-item.js';
+import { isAboutClient, logEntries } from '../../src/checks/facts/log-entries.js';
+import { groupWarnings } from '../../src/checks/facts/log-groups.js';
+import { type Symptom, withWarnings } from '../../src/doctor/logged-warnings.js';
+import { treeText } from '../../src/doctor/run-doctor.js';
+import { script } from '../../src/ssh/script.js';
+import { commandToType } from '../../src/text/advice.js';
+import { seeded } from '../helpers/properties.js';
+
+const now = Date.parse('2030-01-01T12:00:00Z');
+let process = 0;
+const logged = (text: string, ago = 10, level = 'warning') => {
+  const time = new Date(now - ago * 1000).toISOString().replace('T', ' ').replace('Z', '000+00:00');
+  return `${text.replace(/^/gm, `${time} [${level}] <0.${++process}.0> `).replaceAll('\r', '')}\n`;
+};
+const filter = (file: string, name: string, input: string) =>
+  execFileSync('sh', ['-c', script(`checks/facts/scripts/${file}.sh`) + name], { input, encoding: 'utf8' });
+const groupsIn = (log: string) =>
+  groupWarnings(filter('select-warnings', 'select_warnings', log).split('\n'), '+0000', now);
+const summary = (log: string) => groupsIn(log).map(({ count, text }) => `${count} ${text}`);
+
+function doctor(log: string, symptoms: readonly Symptom[] = []) {
+  const logs = new Map([['rabbit@a', { groups: groupsIn(log), items: [] }]]);
+  return treeText(withWarnings([{ node: 'rabbit@a', branches: [] }], logs, symptoms, now), false);
+}
+
+test('groups entries that differ in names and numbers, and a flood hides no other', () => {
+  const flood = Array.from({ length: 5000 }, (_, at) => logged(`gizmo ${at} of 'q${at}' is odd`, 100 - at / 100));
+  expect(summary(logged('one\nof a kind', 200) + flood.join('') + logged('fine', 1, 'info'))).toEqual([
+    "5000 gizmo 4999 of 'q4999' is odd",
+    '1 one of a kind',
+  ]);
+});
+
+test('leaves out restarts and the warnings of healthy brokers, but not a member that stays away', () => {
+  const log = [
+    logged('before the boot', 900),
+    logged('Server startup complete; 3 plugins started.', 800, 'info'),
+    logged('Channel is stopping with 2 pending publisher confirms', 700),
+    logged('rabbit on node rabbit@b down', 600, 'info'),
+    logged('during the restart', 550),
+    logged('rabbit on node rabbit@b up', 500, 'info'),
+    logged('rabbit on node rabbit@c down', 400, 'info'),
+    logged('while it is away', 300),
+  ];
+  expect(summary(log.join(''))).toEqual(['1 while it is away']);
+});
+
+test('the three reports of a crash are one group with its reason', () => {
+  const reports = [
+    `** Generic server <0.9.0> terminating\n${'** state\n'.repeat(50)}** Reason for termination ==\n** odd_state`,
+    '  crasher:\n    pid: <0.9.0>\n    exception exit: odd_state',
+    '    supervisor: {local,sup}\n    reason: odd_state',
+  ];
+  expect(summary(reports.map((text) => logged(text, 10, 'error')).join(''))).toEqual(['1 crash: odd_state']);
+});
+
+test('hides secrets, and explains an error of the system', () => {
+  const text = doctor(
+    logged('link to amqp://bob:hunter2@far failed: nxdomain') +
+      logged('link to amqp://bob:hunter2@far failed: nxdomain', 9) +
+      logged('link to amqp://bob:hunter2@far failed: nxdomain', 8),
+  );
+  expect(text).toMatch(/3 times, last 8 s ago.*\n.*nxdomain means/);
+  expect(text).not.toMatch(/hunter2|No check failed/);
+});
+
+test('what a client chooses stays text on one line, and hides or advises nothing', () => {
+  const words = [
+    '\n',
+    '\x1b[2J',
+    '\x1f',
+    "'",
+    ' enospc ',
+    'Server startup complete',
+    'rabbit on node rabbit@b up',
+    '> ',
+    '":"',
+  ];
+  const property = fc.property(fc.array(fc.constantFrom(...words), { maxLength: 6 }), (parts) => {
+    const entries = [9, 8, 7].map((ago) => logged(`HTTP access denied: user '${parts.join('')}' - invalid`, ago));
+    const text = doctor(logged('a real warning', 11) + entries.join(''));
+    expect(text).toContain('a real warning');
+    expect(text.split('\n').filter((line) => /HTTP access|invalid|enospc/.test(line))).toHaveLength(1);
+    expect(['\x1b', '\x1f', 'means that'].filter((part) => text.includes(part))).toEqual([]);
+  });
+  fc.assert(property, seeded(40));
+});
+
+const symptom: Symptom = {
+  check: 'quorum',
+  level: 'warning',
+  problem: 'queues would lose their majority: events',
+  advice: `To find them: ${commandToType('doctor')}`,
+  objects: [{ kind: 'queue', vhost: '/', name: 'events' }],
+};
+
+test('a finding that points to doctor is explained, or said to be unexplained', () => {
+  const cause = logged('__events_1799101834631463128 [osiris_replica_reader:init/1] could not connect replica to b');
+  expect(doctor(cause, [symptom])).toMatch(/could not connect replica.*\n.*6000 to 6500.*\n {2}Fix first: quorum/);
+  const text = doctor(logged('other events are odd'), [symptom]);
+  expect(text).toContain('doctor found no cause');
+  expect(text).not.toContain('No check failed');
+  expect(doctor('', [{ ...symptom, advice: 'Add replicas.' }])).toContain('No check failed');
+});
+
+test('a finding leads to the node whose check has failed', () => {
+  const down = { node: 'rabbit@b', branches: [{ title: 'its machine', items: [failure('service', 'is stopped')] }] };
+  const examined = withWarnings([{ node: 'rabbit@a', branches: [] }, down], new Map(), [symptom], now);
+  expect(treeText(examined.slice(0, 1), false)).toContain('see the report on rabbit@b');
+  expect(examined[1]).toEqual(down);
+});
+
+test('epoch times become dates, and their entries can be about clients', () => {
+  const times = fc.sample(fc.integer({ min: 1e9, max: 4e9 }), seeded(300));
+  const dated = filter('dated-log', 'with_dates', times.map((time) => `${time}000123 [error] <0.1.0> x\n`).join(''));
+  expect(dated.trim().split('\n')).toEqual(
+    times.map(
+      (time) => `${new Date(time * 1000).toISOString().slice(0, 19).replace('T', ' ')}.000123+00:00 [error] <0.1.0> x`,
+    ),
+  );
+  const entries = logEntries(
+    '1799101834 [error] <0.1.0> HTTP access denied: x\n{"time":1799101834,"msg":"HTTP access denied: x"}',
+  );
+  expect(entries.map(isAboutClient)).toEqual([true, true]);
+});
