@@ -1,12 +1,12 @@
 import { listLogFiles } from '../checks/applications/read-refusals.js';
 import { type DoctorItem, type ExaminedNode, failure, firstFailure, ok, warning } from '../checks/doctor-item.js';
-import { type LogGroup, readLogGroups } from '../checks/facts/log-groups.js';
 import { askEach, withoutResult } from '../checks/facts/node-queries.js';
 import { formatNumber, type HealthFinding, type HealthNote, type Subject } from '../checks/finding.js';
 import type { Node } from '../cluster/cluster.js';
 import { asUnknown } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType, lines } from '../text/advice.js';
+import { type LogGroup, readLogGroups } from './log-groups.js';
 
 export interface HeardLog {
   /** Undefined if the log was not read. */
@@ -37,7 +37,7 @@ export function withWarnings(
   now: number,
 ): readonly ExaminedNode[] {
   const groupsAbout = ({ objects = [] }: Symptom, node: string) =>
-    (logs.get(node)?.groups ?? []).filter(({ entries }) => objects.slice(0, 50).some((one) => isNamed(one, entries)));
+    (logs.get(node)?.groups ?? []).flatMap((group) => naming(objects, group));
   const explaining = (symptom: Symptom) => [...logs.keys()].filter((node) => groupsAbout(symptom, node).length > 0);
   const failing = examined.filter(firstFailure).map(({ node }) => node);
   const doctor = commandToType('doctor');
@@ -64,9 +64,13 @@ export function withWarnings(
         elsewhere.length > 0
           ? `For the likely cause, see the report on ${elsewhere.join(', ')}.`
           : `doctor found no cause for this${groups === undefined ? ', but could not read the log' : ', and the log of this node does not name it'}.`;
-      return failing.includes(node) ? [] : [warning(symptom.check, lines(problem, cause), lines(...advice))];
+      return failing.includes(node)
+        ? []
+        : [warning(symptom.check, lines(problem, cause), elsewhere.length > 0 ? '' : lines(...advice))];
     });
-    const rest = (groups ?? []).filter((group) => !explained.includes(group) && group.last > now - 3_600_000);
+    const rest = (groups ?? []).filter(
+      (group) => !explained.some(({ entries }) => entries === group.entries) && group.last > now - 3_600_000,
+    );
     const heard = [...gaps, ...judgeGroups(node, rest, now)];
     const added = [
       { title: 'its warnings and errors of the last hour', items: heard },
@@ -93,15 +97,23 @@ function withoutRepeats(item: DoctorItem, groups: readonly LogGroup[]): readonly
   ];
 }
 
-/** Raft and streams put the name between underscores, and streams replace its other signs by one. */
-function isNamed({ kind, name }: Subject, entries: readonly string[]): boolean {
-  const forms = [
-    `'${name}'`,
-    `"${name}"`,
-    `_${name}'`,
-    ...(kind === 'queue' ? [`_${name.replace(/[^\w=-]/g, '_')}_1`] : []),
+/** Returns the group with its latest entry that names one of the objects, or nothing. */
+function naming(objects: readonly Subject[], group: LogGroup): readonly LogGroup[] {
+  const forms = objects.slice(0, 50).flatMap(namesInLog);
+  const entry = group.entries.find(({ whole }) => forms.some((form) => whole.includes(form)));
+  return entry === undefined ? [] : [{ ...group, text: entry.text }];
+}
+
+/** Raft and streams join the virtual host and the name. A stream appends its time, and replaces signs. */
+function namesInLog({ kind, vhost = '/', name }: Subject): readonly string[] {
+  if (kind === 'node') return [];
+  if (kind !== 'queue') return [`'${name}'`, `"${name}"`];
+  return [
+    `'${name}' in vhost '${vhost}'`,
+    `<<"${vhost}">>,queue,<<"${name}">>`,
+    `${vhost === '/' ? '%2F' : vhost}_${name}'`,
+    `${vhost}_${name}_1`.replace(/[^\w=-]/g, '_'),
   ];
-  return kind !== 'node' && entries.some((entry) => forms.some((form) => entry.includes(form)));
 }
 
 /** What was logged once or twice is shown too, because it may state a cause, but is no finding. */

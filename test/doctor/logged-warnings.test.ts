@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failure } from '../../src/checks/doctor-item.js';
 import { isAboutClient, logEntries } from '../../src/checks/facts/log-entries.js';
-import { groupWarnings } from '../../src/checks/facts/log-groups.js';
+import { groupWarnings } from '../../src/doctor/log-groups.js';
 import { type Symptom, withWarnings } from '../../src/doctor/logged-warnings.js';
 import { treeText } from '../../src/doctor/run-doctor.js';
 import { script } from '../../src/ssh/script.js';
@@ -17,9 +17,9 @@ const logged = (text: string, ago = 10, level = 'warning') => {
   return `${text.replace(/^/gm, `${time} [${level}] <0.${++process}.0> `).replaceAll('\r', '')}\n`;
 };
 const filter = (file: string, name: string, input: string) =>
-  execFileSync('sh', ['-c', script(`checks/facts/scripts/${file}.sh`) + name], { input, encoding: 'utf8' });
+  execFileSync('sh', ['-c', script(file) + name], { input, encoding: 'utf8' });
 const groupsIn = (log: string) =>
-  groupWarnings(filter('select-warnings', 'select_warnings', log).split('\n'), '+0000', now);
+  groupWarnings(filter('doctor/scripts/select-warnings.sh', 'select_warnings', log).split('\n'), '+0000', now);
 const summary = (log: string) => groupsIn(log).map(({ count, text }) => `${count} ${text}`);
 
 function doctor(log: string, symptoms: readonly Symptom[] = []) {
@@ -116,7 +116,11 @@ test('a finding leads to the node whose check has failed', () => {
 
 test('epoch times become dates, and their entries can be about clients', () => {
   const times = fc.sample(fc.integer({ min: 1e9, max: 4e9 }), seeded(300));
-  const dated = filter('dated-log', 'with_dates', times.map((time) => `${time}000123 [error] <0.1.0> x\n`).join(''));
+  const dated = filter(
+    'checks/facts/scripts/dated-log.sh',
+    'with_dates',
+    times.map((time) => `${time}000123 [error] <0.1.0> x\n`).join(''),
+  );
   expect(dated.trim().split('\n')).toEqual(
     times.map(
       (time) => `${new Date(time * 1000).toISOString().slice(0, 19).replace('T', ' ')}.000123+00:00 [error] <0.1.0> x`,

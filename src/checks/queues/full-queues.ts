@@ -53,7 +53,7 @@ export function fullOutcome(all: readonly FullQueue[]): Outcome {
 
 function raiseAdvice({ queue: { vhost, name = '', policy, operator_policy, arguments: args }, key, limit }: FullQueue) {
   if (Number(args?.[`x-${key}`]) === limit)
-    return `The limit of ${queueName(vhost, name)} is its argument x-${key}, which no policy can raise. Change it in the application, and plan the change of the queue: ${commandToType('change-queue plan', [name], { vhost, set: `x-${key}=NUMBER` })}`;
+    return `The limit of ${queueName(vhost, name)} is its argument x-${key}, which no policy can raise. Change it in the application, and plan the change of the queue: ${commandToType('change-queue', ['plan', name], { vhost, set: `x-${key}=NUMBER` })}`;
   if (policy && !operator_policy)
     return `For ${queueName(vhost, name)}: ${commandToType('update_policy', [policy], { vhost, set: `${key}=NUMBER` })}`;
   return `See which policy sets it: ${commandToType('describe-queue', [name], { vhost })}`;

@@ -1,13 +1,13 @@
 // Groups the warnings and errors of a broker's log by their wording, whether or not rabbitctl knows them.
 
-import { shorten } from '../../format/prose.js';
-import { script } from '../../ssh/script.js';
-import { hideInLog } from '../../text/hide-secrets.js';
-import { parseDisconnect } from '../applications/disconnects.js';
-import { type LoggingNode, readSelected } from '../applications/read-refusals.js';
-import { parseRefusal } from '../applications/refusal.js';
-import { crashReasons } from './crash-reasons.js';
-import { isAboutClient, logEntries, timeOfEntry } from './log-entries.js';
+import { parseDisconnect } from '../checks/applications/disconnects.js';
+import { type LoggingNode, readSelected } from '../checks/applications/read-refusals.js';
+import { parseRefusal } from '../checks/applications/refusal.js';
+import { crashReasons } from '../checks/facts/crash-reasons.js';
+import { isAboutClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.js';
+import { shorten } from '../format/prose.js';
+import { script } from '../ssh/script.js';
+import { hideInLog } from '../text/hide-secrets.js';
 
 export interface LogGroup {
   readonly level: string;
@@ -16,8 +16,8 @@ export interface LogGroup {
   readonly last: number;
   /** The latest entry on one line, without secrets. Of a crash, only the reason. */
   readonly text: string;
-  /** The whole entries, in which a caller can look for names. Not for display. */
-  readonly entries: readonly string[];
+  /** The latest first. A caller can look for names in `whole`, which is not for display. */
+  readonly entries: readonly { readonly whole: string; readonly text: string }[];
   /** A client may have chosen some of its words. */
   readonly isAboutClient: boolean;
 }
@@ -25,8 +25,8 @@ export interface LogGroup {
 /** Reads the groups since the node's last boot, the latest first. Throws like `readClientLog`. */
 export async function readLogGroups(node: LoggingNode, logFiles: readonly string[], now: number) {
   const { lines, zone, ahead } = await readSelected(node, logFiles, now, {
-    onNode: script('checks/facts/scripts/logged-warnings.sh'),
-    filter: `${script('checks/facts/scripts/select-warnings.sh')}select_warnings`,
+    onNode: script('doctor/scripts/logged-warnings.sh'),
+    filter: `${script('doctor/scripts/select-warnings.sh')}select_warnings`,
   });
   return groupWarnings(lines, zone, now + ahead).map((group) => ({ ...group, last: group.last - ahead }));
 }
@@ -48,7 +48,7 @@ export function groupWarnings(lines: readonly string[], zone: string, now: numbe
         count: Math.max(1, countOf(same.filter((one) => one.time > now - 3_600_000))),
         last: time,
         text,
-        entries: same.map(({ whole }) => whole),
+        entries: same,
         isAboutClient: same.some((one) => one.isAboutClient),
       })),
     )
@@ -124,6 +124,11 @@ const ofHealthyBrokers = [
   /^Message store \S+ rebuilding indices from scratch/,
   /^.*: (?:worker exited with shutdown|await_condition - Leader node \S+ might be down\. Re-entering follower state\.)$/,
   /^(?:Skipping leadership transfer|Mnesia->Khepri fallback handling: Mnesia function failed)/,
+  // The trace of a check that `health` itself asks for.
+  /^Leader health check result/,
+  // A virtual host is deleted.
+  /^(?:Supervisor for vhost .* not found during deletion|Tried to delete storage directories for vhost .* ENOENT$)/,
+  /^(?:Virtual host .* is gone\. Stopping|Queue .* is down\. Forcing queue deletion)/,
   // A stream is deleted before its replicas have started.
   /^\S+ \[osiris_replica_reader:init\/1\] osiris writer for .* is down/,
   /^(?:\S+ \[osiris_replica:\S+ failed to start replica reader|rabbit_stream_coordinator: Error while starting replica)[^{]*\{+(?:(?:shutdown|bad_return_value|case_clause),\{*)*(?:normal|noproc|writer_unavailable|missing_file)\b/,
