@@ -168,7 +168,8 @@ export class Dump {
     const count = Math.min(ready, limit);
     const risk = this.#request.removes ? undefined : await guard.risk(count);
     if (risk !== undefined) {
-      const end = risk.fitting === undefined ? 'can stop only once the alarm is on' : 'stops when memory runs short';
+      const end =
+        risk.fitting === undefined ? 'cannot stop before the memory alarm begins' : 'stops when memory runs short';
       // A script may go on if the guard can stop it in time, or if the estimate is only the worst case.
       const asks = this.#context.interactive || (risk.fitting === undefined && guard.messageBytes !== undefined);
       await this.#warn(`${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`, { asks });

@@ -50,7 +50,7 @@ export async function keepingLeases<T>(
         if (warned.has(name)) return;
         warned.add(name);
         options.warn(
-          `the lease of queue "${name}" was not renewed: ${error.message}\nThe queue is deleted with its messages unless a client declares or consumes it every ${expires / 1000} s.`,
+          `the x-expires timer of queue "${name}" could not be restarted: ${error.message}\nThe queue is deleted with its messages unless a client declares or consumes it every ${expires / 1000} s.`,
         );
       });
     }

@@ -79,8 +79,8 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
 }
 
 const quorumLeaseText = (vhost: string, { name, expires }: LeasedQueue): string =>
-  `quorum queue "${name}" is deleted with its messages once it has had no consumer for ${expires / 1000} s, and a load cannot renew that lease.
-Keep a consumer on it. A delay queue has none, and must be classic: ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`;
+  `quorum queue "${name}" is deleted with its messages once it has had no consumer for ${expires / 1000} s, and loading messages does not restart that timer (x-expires).
+Keep a consumer on the queue. A delay queue has no consumer, so it must be a classic queue: ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`;
 
 /** Returns the target if it is a queue, with its `limits` if the load must guard them. Throws DataError if the target does not exist. */
 async function checkTarget({ vhost, target, allowsOverflow }: LoadRequest, cluster: Cluster) {
@@ -119,7 +119,9 @@ async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: strin
   for (const { problem, advice } of refusedRetries(permissions ?? [], vhost, [queue], () => exchange))
     note(`Warning: ${problem}\n${advice}`);
   if (permissions === undefined)
-    note(`Consumers that retry to the exchange of a delivery need the permission to write to ${exchange}.`);
+    note(
+      `The messages arrive through another exchange. A consumer that republishes a message to the exchange it came from needs the permission to write to ${exchange}.`,
+    );
   return exchange;
 }
 

@@ -64,7 +64,7 @@ async function requireProof(cluster: Cluster, address: string, id: string, signa
   if (proven.has(address) || (await hasStatisticsDisabled(cluster.api))) return;
   if (!(await listsConnection(cluster.api, id, signal)))
     throw new ConfigError(`AMQP at ${address} does not lead to the cluster ${cluster.name}, so nothing was sent`, {
-      hint: `The host is that of ${cluster.api.url}, which comes from the environment.\n${addressHint}`,
+      hint: `rabbitctl took the host name from ${cluster.api.url}, which an environment variable sets.\n${addressHint}`,
     });
   provenAddresses.set(cluster, proven.add(address));
 }

@@ -6,7 +6,9 @@ import { isTable, publishOptions } from './publish-options.js';
 
 export class OversizedHeaders extends DataError {
   constructor(readonly filter: string) {
-    super('the headers are larger than 64 KiB', { hint: 'The line loads only without its largest headers.' });
+    super('the headers are larger than 64 KiB', {
+      hint: 'To load this message, remove its largest headers from its line in the file.',
+    });
   }
 }
 

@@ -55,7 +55,7 @@ export class ReloadCheck {
     const adviceLine =
       filter === undefined
         ? ''
-        : `\nload-messages takes such a line only with --allow-inexact, and after this filter${isWindows ? ' in Git Bash' : ''}: ${filter}`;
+        : `\nload-messages accepts such a message only with --allow-inexact, and after this filter${isWindows ? ' in Git Bash' : ''}: ${filter}`;
     if (this.#options.removes && !this.#options.allowsInexact) {
       const effect = isConverted ? 'these properties are lost' : 'its line keeps the original bytes in raw_properties';
       throw new DataError(problem, { hint: `With --allow-inexact, it is removed too, and ${effect}.${adviceLine}` });

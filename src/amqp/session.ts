@@ -327,8 +327,8 @@ function loginError(cause: Error, where: string, vhost: string, username: string
   if (/Expected ConnectionOpenOk/.test(cause.message))
     return new NotPermitted(`AMQP at ${where} refused access to the virtual host "${vhost}"`, {
       hint: lines(
-        'The user needs permissions in it, and neither may have reached its limit of connections.',
-        `To set them: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
+        'The user may lack permissions there, or the user or the virtual host may have reached max-connections.',
+        `To set the permissions: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
       ),
       cause,
     });

@@ -181,7 +181,7 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
       const kept = one.replacements.some((policy) => policy['apply-to'] === 'classic_queues');
       if (kept && !hasFeature(version, 'policies_by_queue_type')) {
         return [
-          `${title} Keep it until 3.12, which can limit its other keys to classic queues. Then get the commands from: ${commandToType('migrate-queues plan', [], { vhost: one.vhost })}`,
+          `${title} Keep the policy until the cluster runs 3.12, where a policy can apply to classic queues only. Then get the commands from: ${commandToType('migrate-queues plan', [], { vhost: one.vhost })}`,
         ];
       }
       const effects = [

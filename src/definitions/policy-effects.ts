@@ -96,7 +96,7 @@ function effectOn(
     );
     const lost = Object.fromEntries(atRisk);
     const loss = atRisk.length === 0 ? '' : `, and lose ${Object.keys(lost).join(', ')}`;
-    const text = `could get another policy${loss}: only the broker can match these keys or patterns`;
+    const text = `could get another policy${loss}: rabbitctl cannot evaluate the keys or patterns of these policies`;
     return { kind, names, text, lost, switches: undefined, isReached: true };
   }
   const old = had.find(({ name }) => name === target.reported) ?? had[0];

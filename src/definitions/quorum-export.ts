@@ -25,7 +25,7 @@ export function convertExport(document: Fields, target: ExportTarget): Fields {
   const queues = conversions.flatMap((conversion) => conversion.queues);
   const blockers = describeChanges(queues, 'blocks');
   if (blockers.length > 0) {
-    const advice = `To give features up, name them in --drop: ${droppableFeatures.join(', ')}.`;
+    const advice = `To convert the queues without these features, name the features in --drop: ${droppableFeatures.join(', ')}.`;
     throw new DataError(`some queues cannot become quorum queues on RabbitMQ ${target.version}`, {
       hint: [...blockers, advice].join('\n'),
     });

@@ -83,7 +83,7 @@ async function deadLetterLines(context: PolicyContext, policy: PolicyDefinition 
   return [
     ...losing.map((effect) =>
       effect.switches === undefined
-        ? `Warning: this may take the dead letter exchange from ${subjectOf(effect, flags.vhost)}: only the broker can match these keys or patterns.`
+        ? `Warning: this may take the dead letter exchange from ${subjectOf(effect, flags.vhost)}: rabbitctl cannot evaluate the keys or patterns of these policies.`
         : `Warning: this takes the dead letter exchange of policy ${JSON.stringify(effect.old?.name)} from ${subjectOf(effect, flags.vhost)}. Messages that expire or are rejected there are deleted.`,
     ),
     restoreLine(effects, losing, change, context.args.name),
@@ -109,7 +109,7 @@ function restoreLine(
     losing.every(({ isReached, switches }) => isReached && switches !== undefined) &&
     others.every((other) => other.join() === set.join())
   )
-    return `To give it back: ${commandToType('update_policy', [name], { vhost, set })}`;
+    return `To restore the dead letter exchange: ${commandToType('update_policy', [name], { vhost, set })}`;
   const former = before.find((one) => one.name === name);
   const undo =
     former === undefined
@@ -119,5 +119,5 @@ function restoreLine(
           priority: String(former.priority ?? 0),
           'apply-to': former['apply-to'],
         });
-  return `To give it back, undo this change: ${undo}`;
+  return `To restore the dead letter exchange, undo this change: ${undo}`;
 }

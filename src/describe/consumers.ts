@@ -13,7 +13,10 @@ import type { Gaps } from './gaps.js';
  */
 export async function describeConsumers(api: ManagementApi, queue: Queue, gaps: Gaps) {
   const consumers = filterObjects<Consumer>([queue.consumer_details].flat());
-  if (consumers.length === 0) return queue.consumers ? gaps.add('consumers', 'the statistics only count them') : [];
+  if (consumers.length === 0)
+    return queue.consumers
+      ? gaps.add('consumers', 'the management statistics have the number of consumers, but no details')
+      : [];
   const list = async <Item extends Channel | Connection>(kind: string, columns: string) => {
     const request = () => collectItems(streamItems<Item>(api, path`vhosts/${queue.vhost ?? ''}/${kind}`, { columns }));
     return new Map((await gaps.read(`${kind} of consumers`, request))?.map((one) => [one.name, one]));

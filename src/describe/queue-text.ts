@@ -114,7 +114,7 @@ function deadLetterText({ exchange, routing_key: key, outcome, queues }: DeadLet
   if (outcome === 'missing-exchange') return `${route}, ${paint('but that exchange does not exist', 'bad')}`;
   if (outcome === 'no-queue') return `${route}, ${paint('but reach no queue from there', 'bad')}`;
   if (outcome === 'cycle')
-    return `${route}, ${paint('but lead only back to this queue', 'bad')}. RabbitMQ drops expired and pushed-out messages in such a cycle, and rejected ones return`;
+    return `${route}, ${paint('but lead only back to this queue', 'bad')}. In such a cycle, RabbitMQ drops messages that expire or exceed the length limit. Rejected messages return to the queue`;
   const end = queues.length === 0 ? 'a queue only if their key names one' : `${names} only if a binding matches them`;
   return `${route}, and ${paint(`reach ${end}`, 'warn')}`;
 }

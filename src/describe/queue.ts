@@ -112,7 +112,8 @@ async function readFigures(
   if (areOff || sampled) gaps.add('rates, consumers', areOff ? statisticsOff : queueWithoutStatistics);
   const totals = await gaps.read('counts', async () => {
     if (isOutOfService(queue)) throw new CheckFailed(queueWithoutStatistics);
-    if (queue.type === 'stream') throw new CheckFailed('only the statistics count a stream');
+    if (queue.type === 'stream')
+      throw new CheckFailed('only the management statistics have the message count of a stream');
     // Only a classic queue is asked itself. Other counts are 0 until the first sample.
     const isLive =
       queue.type === 'classic' && hasFeature((await cluster.version()).rabbitmq, 'current_counts_of_one_queue');

@@ -22,10 +22,12 @@ export function waiting({ name }: NodeFacts, khepri: boolean, { all, running, st
   } as const;
   const why = khepri
     ? 'It cannot boot until more than half of the members run.'
-    : 'They ran when it stopped, so their tables may be newer.';
-  const noForce = khepri ? '' : '\nDo not use force_boot unless they are gone for good: it gives up their newer data.';
+    : 'Those nodes were still running when this node stopped, so their tables may be newer.';
+  const noForce = khepri
+    ? ''
+    : '\nDo not use force_boot unless those nodes are gone for good: force_boot discards their newer data.';
   if (running.length > 0) {
-    const evidence = [why, `${subject(running, 'runs', 'run')}, but it has no connection there.`];
+    const evidence = [why, `${subject(running, 'runs', 'run')}, but this node has no Erlang connection there.`];
     return { ...incident, evidence, advice: networkAdvice(name) };
   }
   if (stopped.length < all.length) {
@@ -47,8 +49,8 @@ export const cookie = ({ name, machine }: NodeFacts, peers: Names): Incident => 
   evidence: [],
   problem: `is down for the other nodes: its Erlang cookie differs from that of ${and(peers)}`,
   advice: machine?.cookieSetting
-    ? `Set ${machine.cookieSetting} to their cookie, and restart its broker.`
-    : 'Copy their /var/lib/rabbitmq/.erlang.cookie to its machine (owner rabbitmq, mode 400), and restart its broker.',
+    ? `Set ${machine.cookieSetting} to the cookie of the other nodes, and restart this node.`
+    : 'Copy /var/lib/rabbitmq/.erlang.cookie from one of the other nodes to this one (owner rabbitmq, mode 400), and restart this node.',
 });
 
 export const bootFailure = ({ name }: NodeFacts, { bootFailure: reason, bootLoop }: MachineFacts): Incident => ({
@@ -105,11 +107,11 @@ export function damagedData(
       ...(bootLoop ? ['systemd restarts it again and again.'] : []),
     ],
   } as const;
-  const warning = 'Do not delete its files. A start helps only if you have replaced that data since.';
+  const warning = 'Do not delete its files. The node cannot boot until its damaged Raft data is replaced.';
   if (!canRepair) {
     const last = peers
       ? goneForGoodAdvice(peers.names, peers.members)
-      : 'If there are none, restore its data from a backup.';
+      : "If no other member exists, restore this node's data from a backup.";
     return {
       ...incident,
       advice: `${warning}\nA repair needs other members that run and have a majority: start any that are stopped.\n${last}`,
@@ -120,7 +122,7 @@ export function damagedData(
     return {
       ...incident,
       remedy: 'rejoin',
-      advice: `${warning}\nTo move all its data aside, its classic queues too, and join it again: ${command}`,
+      advice: `${warning}\nTo move all its data aside, including its classic queues, and join it to the cluster again: ${command}`,
     };
   const advice = `${warning}\nTo rebuild its replicas from the others, and keep its classic queues: ${command}`;
   return { ...incident, remedy: 'rebuild-all', advice };
@@ -130,7 +132,7 @@ export const applicationStopped = ({ name }: NodeFacts): Incident => ({
   node: name,
   cause: 'application-stopped',
   problem: 'is down: its Erlang runtime runs, but the RabbitMQ application is stopped',
-  evidence: ['It has not paused itself.'],
+  evidence: ['This is not a pause by cluster_partition_handling.'],
   advice: `Find out who stopped it, then start it: ${commandToType('start_app', [], { node: name })}`,
 });
 
@@ -166,20 +168,20 @@ const ifGone = (name: string, minority: Side | undefined): string =>
 
 const blindAdvice = (name: string, minority: Side | undefined): string =>
   lines(
-    'Do not use start_app, force_boot or reset before you know.',
-    startAdvice(name, 'Start it, which checks its machine first'),
+    'Do not use start_app, force_boot or reset before you know why the node is down.',
+    startAdvice(name, 'This command checks the machine first, and then starts the node'),
     ifGone(name, minority),
   );
 
 export function unseen({ name, refusesLogin, unseen: reason }: NodeFacts, peers: Names, minority?: Side): Incident {
-  const without = `Without its machine (${reason}), rabbitctl cannot tell`;
+  const without = `Without access to its machine (${reason}), rabbitctl cannot tell`;
   if (refusesLogin && peers.length > 0) {
     return {
       node: name,
       cause: 'unclear',
       problem: `answers, but refuses the login that ${subject(peers, 'accepts', 'accept')}, and is down for them`,
       evidence: [`It has other users, so it may have lost its data. ${without} for certain.`],
-      advice: `Do not reset it before you know. Examine it from a machine with ${containerOfNode(name) ? 'access to its container' : 'SSH access'}: ${commandToType('doctor', [name])}`,
+      advice: `Do not reset the node before you know the cause. Examine it from a machine with ${containerOfNode(name) ? 'access to its container' : 'SSH access'}: ${commandToType('doctor', [name])}`,
     };
   }
   return {

@@ -63,6 +63,6 @@ export const stoppedSurvivor = ({ name }: NodeFacts): Incident => ({
   node: name,
   cause: 'stopped',
   problem: 'is stopped',
-  evidence: ['It has given up the other nodes.'],
+  evidence: ['This node has been told that the other nodes are gone for good.'],
   advice: `Start only this node: ${commandToType('start-node', [name])}`,
 });

@@ -34,16 +34,16 @@ export const formerMember = (node: NodeFacts, peers: Names): Incident => {
 export const disowned = ({ name }: NodeFacts, peers: Names, data: 'same' | 'different' | 'unknown'): Incident => ({
   node: name,
   cause: 'unclear',
-  problem: `counts ${and(peers)} as members, but is not a member there`,
+  problem: `counts ${and(peers)} as members, but is missing from their list of members`,
   evidence: [
     {
-      different: 'Its data has another cluster id than theirs: they may have lost their data.',
+      different: 'The other nodes have a different cluster id than this node, so they may have lost their data.',
       same: 'The running nodes disagree on the members.',
       unknown:
-        'The cluster ids could not be read, so rabbitctl cannot tell whether they removed it or lost their data.',
+        'The cluster ids could not be read, so rabbitctl cannot tell whether the other nodes removed this node or lost their own data.',
     }[data],
   ],
-  advice: `Do not reset it: it may have the only copy of your data. Check whether they have your queues: ${commandToType('list_queues', [], { node: peers[0], 'all-vhosts': true })}`,
+  advice: `Do not reset it: it may have the only copy of your data. Check whether the other nodes have your queues: ${commandToType('list_queues', [], { node: peers[0], 'all-vhosts': true })}`,
 });
 
 export const empty = (node: NodeFacts, peers: Names): Incident => ({
@@ -53,7 +53,7 @@ export const empty = (node: NodeFacts, peers: Names): Incident => ({
   problem: `has lost its data or was reset, and ${runs(node) ? 'runs' : 'would start'} as a standalone node`,
   evidence: [
     `${subject(peers, 'lists', 'list')} it as a member, but it lists only itself.`,
-    `Its data in ${node.machine?.directory} has another cluster id than theirs.`,
+    `Its data in ${node.machine?.directory} has a different cluster id than the data of the other nodes.`,
   ],
   advice: `If the old data still exists, as on a disk that is not mounted, stop the node and put the data back.\nOtherwise, join it again: ${commandToType('repair-node', [node.name])}`,
 });

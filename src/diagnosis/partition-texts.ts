@@ -67,12 +67,15 @@ export function partitioned({ name }: NodeFacts, own: Names, peers: Names): Inci
   const incident = {
     node: name,
     cause: 'partitioned',
-    problem: `is on the smaller side of a partition that lasts, apart from ${and(peers)}`,
+    problem: `is on the smaller side of a lasting partition, separated from ${and(peers)}`,
     evidence: [divergence(own, peers)],
   } as const;
   const loss = `The smaller side must restart. It loses ${sideLoses}.\nQuorum queues and streams of both sides keep every confirmed message.`;
   if (own.length > 1 || containerOfNode(name))
-    return { ...incident, advice: lines(loss, 'Stop all its nodes before you start one:', ...restartLines(own)) };
+    return {
+      ...incident,
+      advice: lines(loss, 'Stop all nodes of the smaller side before you start any of them:', ...restartLines(own)),
+    };
   const advice = `${loss}\nTo list the losses and restart it: ${commandToType('repair-node', [name])}`;
   return { ...incident, advice, remedy: 'restart' };
 }
@@ -81,9 +84,9 @@ export const stoppedApart = ({ name }: NodeFacts, peers: Names): Incident => ({
   node: name,
   cause: 'partitioned',
   remedy: 'restart',
-  problem: `is stopped, and ran apart from ${and(peers)} until it stopped`,
+  problem: `is stopped, and was partitioned from ${and(peers)} when it stopped`,
   evidence: [`Its data says that no other node ran when it stopped, but ${subject(peers, 'runs', 'run')}.`],
-  advice: `A start loses ${sideLoses}.\nTo list the losses, and to copy its data before the start: ${commandToType('repair-node', [name])}`,
+  advice: `When the node starts, it loses ${sideLoses}.\nTo list the losses, and to copy its data before the start: ${commandToType('repair-node', [name])}`,
 });
 
 export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): Incident => ({
@@ -94,7 +97,7 @@ export const evenPartition = ({ name }: NodeFacts, own: Names, peers: Names): In
   advice: lines(
     `You must choose the side that restarts. It loses ${sideLoses}.`,
     `Compare the sides: ${commandToType('diff-definitions', [name, peers[0] ?? ''])}`,
-    `Only if you give up the changes on ${and(own)}:`,
+    `To discard the changes on ${and(own)}, run these commands in order:`,
     ...restartLines(own),
   ),
 });
@@ -105,7 +108,7 @@ export const manySides = ({ name }: NodeFacts, apart: Names): Incident => ({
   problem: `is partitioned from ${and(apart)}, and no side has a majority`,
   evidence: ['Mnesia keeps a database on each of more than two sides.'],
   advice: lines(
-    `You must choose the side that stays. Each other side loses ${sideLoses}.`,
+    `You must choose the side that keeps its data. Each other side loses ${sideLoses}.`,
     `Compare the sides: ${commandToType('diff-definitions', [name, apart[0] ?? ''])}`,
     'Stop the nodes of all other sides before you start one.',
   ),

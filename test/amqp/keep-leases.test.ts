@@ -51,5 +51,5 @@ it('opens no connection for a quorum queue, or for one without a lease', async (
 it('warns once of a refusal, and goes on with the work and the other queues', async () => {
   expect(await keep([leased('forbidden'), leased('q')], async () => 7)).toBe(7);
   expect(steps.join(' ')).toBe('open close open q close open q close');
-  expect(warnings).toEqual([expect.stringContaining('"forbidden" was not renewed: access refused')]);
+  expect(warnings).toEqual([expect.stringContaining('"forbidden" could not be restarted: access refused')]);
 });

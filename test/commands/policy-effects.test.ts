@@ -48,7 +48,7 @@ describe('a dry run', () => {
     [{ pattern: '^x' }, 'policy "new" would apply to nothing'],
     [
       { pattern: '(?i)ORD' },
-      'Warning: 1 queue in / (orders) could get another policy, and lose dead-letter-exchange: only the broker',
+      'Warning: 1 queue in / (orders) could get another policy, and lose dead-letter-exchange: rabbitctl cannot evaluate',
     ],
     [{ definition: { 'delayed-retry-type': 'all' } }, 'instead of policy "dead", and lose dead-letter-exchange.'],
   ])('with %j', async (more, text) => {

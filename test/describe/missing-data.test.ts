@@ -124,7 +124,7 @@ test.each([
     })),
   };
   expect(JSON.parse((await ask(answers, 'describe-queue q -o json')).stdout).dead_letters.outcome).toBe(outcome);
-  expect(/drops\s+expired/.test((await ask(answers, 'describe-queue q')).stdout)).toBe(outcome === 'cycle');
+  expect(/such\s+a\s+cycle/.test((await ask(answers, 'describe-queue q')).stdout)).toBe(outcome === 'cycle');
 });
 
 test('describe-queue says why a check could not run', async () => {

@@ -148,7 +148,7 @@ export function restoreOntoNewMachines(
       );
       text += await type(`rabbitctl -n ${first.node} backup resume`);
       expect(broker).toContain(await shell(first, 'systemctl show -p MainPID rabbitmq-server'));
-      expect(text).toContain('it stays down during the download, because a local copy needs');
+      expect(text).toContain('the node stays down during the download, because a local copy needs');
     } else text = await type(`rabbitctl ${argv.join(' ')}`);
     expect(text).toMatch(/copied \d+ of \d+ MB.*downloaded \d+ of \d+ MB/s);
     const [, end = ''] = text.split('Not in this backup:');

@@ -15,7 +15,8 @@ export async function leftOutText(
   if (!hasData || !withSecrets) items.push('the Erlang cookie (a restore does not need it)');
   for (const node of nodes) {
     const { needed, others } = await findOmittedFiles(directory, node);
-    if (needed.length > 0) items.push(`${node.name}, needed by its settings, so keep a copy: ${needed.join(', ')}`);
+    if (needed.length > 0)
+      items.push(`${node.name} (its settings need these files, so keep your own copy): ${needed.join(', ')}`);
     if (others.length > 0) items.push(`${node.name}: ${others.join(', ')}`);
   }
   const lines = items.length === 0 ? [] : ['Not in this backup:', ...items.map((item) => `  ${item}`)];

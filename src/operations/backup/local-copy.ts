@@ -22,7 +22,7 @@ export const copyData: Step = {
     await dropLocalCopy(context);
     const obstacle = (await findLackOfRoom(context)) ?? (await writeLocalCopy(context));
     if (obstacle === undefined) return;
-    context.note(`it stays down during the download, because ${obstacle}`);
+    context.note(`the node stays down during the download, because ${obstacle}`);
     await assertStillDown(context);
     const archive = archiveOf(context);
     await downloadArchive(context, archive, tarCommand(context, archive, '-czf'), () => assertStillDown(context));
@@ -68,7 +68,7 @@ async function findLackOfRoom(context: NodeContext): Promise<string | undefined>
   const { dataBase, diskFreeLimit, name } = context.plan;
   const source = dataBase === undefined ? dataHome : posix.join(dataBase, name);
   const [, size, free] = /^(\d+)\n(\d+)$/.exec(await runOnCopy(context, 'planned', measureScript, source)) ?? [];
-  if (free === undefined || diskFreeLimit === undefined) return 'the room on its disk is unknown';
+  if (free === undefined || diskFreeLimit === undefined) return 'the free space on its disk is unknown';
   const { moved } = await readDataPlaces(context.member);
   const dataBytes = moved.reduce((sum, { bytes }) => sum + bytes, Number(size) * 1024);
   const [neededBytes, freeBytes] = [2 * dataBytes + diskFreeLimit, Number(free) * 1024];

@@ -116,7 +116,7 @@ async function partFindings(member: Member): Promise<readonly RunFinding[]> {
     const { obstacles } = await readDataPlaces(member, (await askStoredReplicas(member)).directories);
     return obstacles.map((reason) =>
       blocker({
-        problem: `the copy would not be whole: ${reason}`,
+        problem: `the backup would be incomplete: ${reason}`,
         separator: '. ',
         advice: 'Correct that, or take the backup without --cold',
       }),
@@ -232,6 +232,6 @@ async function closingHint({ cluster, plan }: Engine): Promise<string> {
     return await leftOutText(cluster, backupDir, await readManifest(backupDir));
   } catch (error) {
     if (!(error instanceof DataError || error instanceof FileError)) throw error;
-    return `It can no longer be read, so what it lacks is unknown: ${error.message}`;
+    return `The copy can no longer be read, so rabbitctl cannot tell which replicas it lacks: ${error.message}`;
   }
 }

@@ -31,13 +31,13 @@ export async function missingFileVerdicts(
     verdicts.push({ ...about, level: 'blocker', problem, advice, override: 'missing-files' });
   }
   if (others.length > 0) {
-    const problem = `the backup lacks these files, and the broker cannot read them on its machine; no setting names them literally: ${others.join(', ')}`;
+    const problem = `these files are neither in the backup nor readable on the machine. No setting contains their paths, so the broker may not need them: ${others.join(', ')}`;
     verdicts.push({ ...about, level: 'warning', problem });
   }
   const kept = node.leftOut.filter((path) => isSettingsFile(path) && !unreadable.includes(path));
   if (kept.length > 0) {
-    const problem = 'the backup omitted these settings because they held a secret';
-    const advice = `check that the machine has the right ones, and the files that they name: ${kept.join(', ')}`;
+    const problem = 'the backup omitted some configuration files because they held a secret';
+    const advice = `check that the machine has the right versions of them, and the files that they refer to: ${kept.join(', ')}`;
     verdicts.push({ ...about, level: 'warning', problem, separator: '; ', advice });
   }
   return verdicts;

@@ -150,7 +150,7 @@ function stepsAfterFiles({ nodes, manifest }: OfflineSurvey, options: RestoreOpt
   for (const { node, probe, files } of running) {
     if (probe?.unit === undefined || files.length === 0) continue;
     lines.push(
-      `To restart ${node.name} without HTTP, once the first command has succeeded:`,
+      `To restart ${node.name} without HTTP, run these commands in order, and stop if one fails:`,
       `  ${commandToType('await_online_quorum_plus_one', [], { node: node.name })}`,
       `  ${commandOnMachine(node.name, ['systemctl', 'restart', probe.unit])}`,
     );

@@ -135,7 +135,7 @@ export async function planRestoreImport(
     .filter(({ kind, record }) => kind === 'bindings' && hasVoidValue(asRecord(record.arguments)))
     .map(
       (binding) =>
-        `${objectText(binding)} gets the text "undefined"; if that was a void value, bind it again with an AMQP client`,
+        `${objectText(binding)} gets an argument with the text "undefined". If the original argument had no value (AMQP void), create the binding again with an AMQP client`,
     );
   const warnings = (['refused', 'skipped'] as const)
     .flatMap((effect) =>

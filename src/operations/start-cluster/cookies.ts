@@ -27,7 +27,7 @@ export async function cookieWarnings(nodes: readonly StartingNode[]): Promise<re
   );
   if (shutOut.length > 0) return shutOut;
   if (groups.length < 2) return [];
-  const problem = `the Erlang cookie files differ: one is on ${groups.join(', another on ')}. Such nodes cannot connect, unless their settings give the cookie`;
+  const problem = `the Erlang cookie files differ: one is on ${groups.join(', another on ')}. Nodes with different cookies cannot connect, unless a setting replaces the cookie file`;
   const advice = "Copy one .erlang.cookie to all machines first (owned by the broker's user, mode 400)";
   return [{ check: 'cookie', level: 'warning', problem, separator: '. ', advice }];
 }

@@ -40,7 +40,7 @@ export async function announceConsumers({ cluster, flags, signal, note }: StopIn
     const missing = (flags['keep-connections'] ? undefined : await reconnect().catch(asUnknown)) ?? consumers;
     if (missing.length === 0) return;
     note(
-      `warning: restart these applications unless they consume again after start-node: ${joinNames(consumerTexts(missing))}`,
+      `warning: restart these applications if their consumers have not returned after start-node: ${joinNames(consumerTexts(missing))}`,
     );
   };
 }

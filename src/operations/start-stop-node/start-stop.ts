@@ -194,7 +194,7 @@ async function assertNotQuorumCritical(member: Member, probe: BrokerProbe): Prom
   const critical = await criticalQueuesOf(member, probe);
   if (critical.length === 0) return;
   const names = joinNames(critical.map(({ vhost, name }) => queueName(vhost, name)));
-  throw new CheckFailed(`these would be unavailable without ${member.name}: ${names}`, {
+  throw new CheckFailed(`these queues would be unavailable without ${member.name}: ${names}`, {
     node: member.name,
     hint: `Wait until their other replicas are back, or stop it anyway: ${commandToType('stop-node', [member.name], { 'allow-unavailable-queues': true })}`,
   });

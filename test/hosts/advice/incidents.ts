@@ -56,7 +56,7 @@ export async function lastingPartition(scene: IncidentScene, isThorough: boolean
     await lone.stopBroker();
     const stopped = await follow(
       'repair-node',
-      await healthSays(`${lone.node}: is stopped, and ran apart`),
+      await healthSays(`${lone.node}: is stopped, and was partitioned`),
       69,
       '--yes',
     );

@@ -83,12 +83,12 @@ it('downloads the data as it was while the node was down, and shows the progress
 
 it.each([
   ['a local copy needs', { plan: { diskFreeLimit: 1e18 } }],
-  ['the room on its disk is unknown', { plan: { diskFreeLimit: undefined } }],
+  ['the free space on its disk is unknown', { plan: { diskFreeLimit: undefined } }],
   ['the local copy failed: cat', { edit: (text: string) => text.replace('cat >> "$1"', 'cat > /dev/full') }],
 ])('downloads at once if %s', async (reason, fault) => {
   await copyData.perform(contextWith(fault));
   expectArchiveAndNoCopy();
-  expect(said).toContainEqual(expect.stringContaining(`it stays down during the download, because ${reason}`));
+  expect(said).toContainEqual(expect.stringContaining(`the node stays down during the download, because ${reason}`));
 });
 
 it.each([

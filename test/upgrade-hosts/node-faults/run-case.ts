@@ -157,7 +157,7 @@ async function isSplit(scene: Scene): Promise<boolean> {
 async function mendPartition(scene: Scene): Promise<void> {
   if (!(await isSplit(scene))) return;
   const { text } = await scene.terminal.type('rabbitctl health');
-  const restart = /Only if you give up.*\n +(rabbitctl stop-node .*)\n +(rabbitctl start-node .*)/.exec(text);
+  const restart = /To discard the changes on.*\n +(rabbitctl stop-node .*)\n +(rabbitctl start-node .*)/.exec(text);
   for (const line of restart?.slice(1) ?? []) await scene.terminal.succeed(line);
   if (restart) return;
   const repair = adviceIn(text, repairs) ?? assert.fail('health advises nothing against the partition');
