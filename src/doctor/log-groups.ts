@@ -37,7 +37,7 @@ export function groupWarnings(lines: readonly string[], zone: string, now: numbe
   const isInRestart = restartsIn(all);
   const groups = new Map<string, Logged[]>();
   for (const logged of all) {
-    if (!/^(warn|erro|crit|aler|emer)/.test(logged.level) || logged.isKnown || isInRestart(logged.time)) continue;
+    if (!/^(warn|erro|crit|aler|emer)/.test(logged.level) || logged.isKnown || isInRestart(logged)) continue;
     const key = shapeOf(logged.text);
     groups.set(key, [logged, ...(groups.get(key) ?? [])]);
   }
@@ -97,7 +97,7 @@ const shapeOf = (text: string): string =>
  * A restart causes warnings without number, on every member. So nothing counts before this node's last boot, nor from
  * the stop of another member to its return. While a member stays away, its warnings do count.
  */
-function restartsIn(all: readonly Logged[]): (time: number) => boolean {
+function restartsIn(all: readonly Logged[]): (logged: Logged) => boolean {
   const margin = 5000;
   const spans: (readonly [from: number, until: number])[] = [];
   const downSince = new Map<string, number>();
@@ -110,8 +110,11 @@ function restartsIn(all: readonly Logged[]): (time: number) => boolean {
     if (state === 'up') downSince.delete(peer);
     else downSince.set(peer, downSince.get(peer) ?? time);
   }
-  return (time) => spans.some(([from, until]) => time >= from && time <= until);
+  return ({ time, text }) => !ofPartitions.test(text) && spans.some(([from, until]) => time >= from && time <= until);
 }
+
+/** A member that is cut off also goes down and comes up, but no restart writes these. */
+const ofPartitions = /^(?:\*\* Node \S+ not responding|Mnesia\(\S+ \*\* ERROR|Partial partition|Cluster minority)/;
 
 /** From the logs of 3.13, 4.2 and 4.3 while clients come and go, declare and delete queues, and nodes are drained. */
 const ofHealthyBrokers = [

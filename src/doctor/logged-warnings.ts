@@ -1,5 +1,5 @@
 import { listLogFiles } from '../checks/applications/read-refusals.js';
-import { type DoctorItem, type ExaminedNode, failure, firstFailure, ok, warning } from '../checks/doctor-item.js';
+import { type DoctorItem, type ExaminedNode, firstFailure, ok, warning } from '../checks/doctor-item.js';
 import { askEach, withoutResult } from '../checks/facts/node-queries.js';
 import { formatNumber, type HealthFinding, type HealthNote, type Subject } from '../checks/finding.js';
 import type { Node } from '../cluster/cluster.js';
@@ -42,6 +42,9 @@ export function withWarnings(
   const failing = examined.filter(firstFailure).map(({ node }) => node);
   const doctor = commandToType('doctor');
   const asked = symptoms.filter(({ level, advice }) => level === 'critical' || advice.includes(doctor));
+  const away = symptoms.flatMap(({ check, level, node }) =>
+    level === 'critical' && ['running', 'reach', 'partitions', 'members'].includes(check) ? (node ?? []) : [],
+  );
   return examined.map(({ node, branches }) => {
     const { groups, items: gaps = [] } = logs.get(node) ?? {};
     const own = asked.filter((one) => (one.node ?? node) === node || explaining(one).includes(node));
@@ -53,20 +56,28 @@ export function withWarnings(
       const problem = [symptom.node, symptom.problem].filter(Boolean).join(' ');
       // The reader has followed that line already.
       const advice = symptom.advice.split('\n').filter((line) => !line.includes(doctor));
+      const elsewhere = explaining(symptom);
+      const say = (cause: string, ...more: readonly string[]) =>
+        warning(symptom.check, lines(problem, cause), lines(...more));
       if (about.length > 0) {
-        const logged = lines(problem, 'The log of this node says:', ...groupLines(about, now));
-        return [
-          (symptom.level === 'ok' ? warning : failure)(symptom.check, logged, lines(...meanings(about), ...advice)),
-        ];
+        const item = say(lines('The log of this node says:', ...groupLines(about, now)), ...meanings(about), ...advice);
+        // While a member is away, the logs of the others have only its consequences.
+        return [symptom.level === 'ok' || away.length > 0 ? item : { ...item, level: 'failed' as const }];
       }
-      const elsewhere = [...new Set([...explaining(symptom), ...failing])];
-      const cause =
-        elsewhere.length > 0
-          ? `For the likely cause, see the report on ${elsewhere.join(', ')}.`
-          : `doctor found no cause for this${groups === undefined ? ', but could not read the log' : ', and the log of this node does not name it'}.`;
-      return failing.includes(node)
-        ? []
-        : [warning(symptom.check, lines(problem, cause), elsewhere.length > 0 ? '' : lines(...advice))];
+      if (failing.includes(node)) return [];
+      if (elsewhere.length > 0)
+        return [say(`The log of ${elsewhere.join(', ')} names it: see the report on that node.`)];
+      const suspects = [...new Set([...away, ...failing])].filter((name) => name !== node);
+      if (suspects.length > 0)
+        return [
+          say(`doctor found no cause on this node. Look at ${suspects.join(', ')} first, where a check has failed.`),
+        ];
+      return [
+        say(
+          `doctor found no cause${groups === undefined ? ', but did not read the log' : ' on this node or in its log'}.`,
+          ...advice,
+        ),
+      ];
     });
     const rest = (groups ?? []).filter(
       (group) => !explained.some(({ entries }) => entries === group.entries) && group.last > now - 3_600_000,

@@ -30,7 +30,7 @@ const textsFor = (node: string): Record<DisconnectKind, readonly [problem: strin
   ],
   'delivery-tag': [
     'consumers have lost their channel for an unknown delivery tag',
-    'Let them acknowledge each message once, on the channel that delivered it, and not at all with automatic acknowledgement.',
+    'These consumers must acknowledge each message only once, on the channel that delivered it, and not at all with automatic acknowledgement.',
   ],
   locked: [
     'clients get RESOURCE_LOCKED for an exclusive queue',
@@ -42,7 +42,7 @@ const textsFor = (node: string): Record<DisconnectKind, readonly [problem: strin
   ],
   certificate: [
     "clients reject the node's TLS certificate",
-    'Give them the CA that signed it, and a host name that it lists. Its certfile must include the intermediate certificates, and none may have expired.',
+    "Give these clients the CA that signed the node's certificate, and let them connect to a host name that the certificate lists. The node's certfile must include the intermediate certificates, and none may have expired.",
   ],
   'no-client-certificate': [
     'the node refuses clients that send no TLS certificate',

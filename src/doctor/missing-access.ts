@@ -24,7 +24,7 @@ export function missingAccessAdvice(refusal: Refusal): readonly string[] {
     ];
   if (lacksAccess(refusal) && /access to (queue|exchange) /.test(withoutNames(cause)))
     return [
-      `If ${who} should have that access, widen its present patterns, and put them in place of the last three words: ${commandToType('set_permissions', [user, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
+      `If ${who} should have that access, widen its permissions. Replace CONFIGURE, WRITE and READ with patterns that include its present ones: ${commandToType('set_permissions', [user, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
     ];
   const [, kind, name] = /^no (queue|exchange) '(.+)' in vhost '.*'$/s.exec(cause) ?? [];
   if (code !== '404' || name === undefined || name.startsWith('amq.')) return [];

@@ -272,15 +272,12 @@ function treeOf(examined: ExaminedNode, paint: Paint): string {
   const warns = examined.branches.some(({ items }) =>
     items.some(({ name, level }) => name === 'warnings' && level === 'warning'),
   );
-  const doubts = [
-    symptoms.size > 0 && `Still open: what health reports (${[...symptoms].join(', ')}).`,
-    warns && 'The broker repeats warnings or errors: read them above.',
-    unknown.length > 0 && `Not checked: ${unknown.join(', ')}.`,
-  ].filter(Boolean);
-  const passed =
-    doubts.length === 0
-      ? paint('  No check failed.', 'good')
-      : paint(`  ${doubts.join(' ')}${symptoms.size > 0 ? '' : ' No other check failed.'}`, 'active');
+  const gaps = unknown.length === 0 ? '' : `Not checked: ${unknown.join(', ')}. `;
+  const result =
+    symptoms.size > 0
+      ? `${gaps}Not resolved: what health reports above (${[...symptoms].join(', ')}).`
+      : `${gaps}No ${gaps && 'other '}check failed.${warns ? ' The broker repeats warnings or errors: read them above.' : ''}`;
+  const passed = paint(`  ${result}`, gaps || warns || symptoms.size > 0 ? 'active' : 'good');
   const verdict =
     first === undefined
       ? [passed]

@@ -31,7 +31,8 @@ export async function judgeTimeouts(
     ...shown.map((timeout) => describe(timeout, now)),
     ...andMore(recent.length - shown.length),
   ].join('\n');
-  const first = 'Let them acknowledge sooner, or lower their prefetch: the time runs from the delivery.';
+  const first =
+    'Let them acknowledge sooner, or lower their prefetch: the timeout starts when a message is delivered, not when its processing begins.';
   return [warning('consumer-timeout', problem, lines(first, ...remedies.values()))];
 }
 

@@ -59,7 +59,7 @@ export function withGivenUp(found: readonly HealthFinding[], scene: Scene): read
       if (finding.check !== 'leaders' || record === undefined) return finding;
       return {
         ...finding,
-        advice: `${finding.advice}\nLeave out ${nodes.join(' and ')}: delete a queue that needs them, and declare it again. They must never rejoin with their data: an old replica can overwrite the new queue.`,
+        advice: `${finding.advice}\nDo not start ${nodes.join(' and ')}. If a queue needs their replicas, delete the queue and declare it again. These nodes must never rejoin with their data, because an old replica can overwrite the new queue.`,
       };
     });
   const stalled: readonly HealthFinding[] =
@@ -84,7 +84,7 @@ function findingOf(name: string, { survivor }: GivenUp, { facts, asked }: Scene)
   if (!mayHaveOldData(node, factsOf(survivor))) {
     const add = commandToType('add-node', [name], { node: survivor, 'with-replicas': true, 'sync-cookie': true });
     const forget = commandToType('clear_global_parameter', [givenUpParameter], { node: survivor });
-    const advice = `To make it a member: ${add}\nOr remove it from the config file. Once no lost node has its old data: ${forget}`;
+    const advice = `To make it a member: ${add}\nOr remove it from the config file. When none of the lost nodes has its old data any more, delete rabbitctl's record of them: ${forget}`;
     return [
       { ...finding, level: 'warning', problem: 'was given up, and its machine no longer has the old data', advice },
     ];

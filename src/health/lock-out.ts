@@ -85,7 +85,7 @@ function unfinishedMove(move: VhostMove, run: RunUnderWay | undefined): HealthFi
     problem: `the virtual host ${vhost} is closed, because ${whyClosed(move)}`,
     advice: run
       ? endings(aborting ? undefined : command('resume'), command('abort'))
-      : `Its run has lost the lock. To go on: ${commandInCluster(from, 'move-vhost', [], { vhost, to })}`,
+      : `The move-vhost run that closed it no longer has the cluster's lock. To continue the move: ${commandInCluster(from, 'move-vhost', [], { vhost, to })}`,
   };
 }
 

@@ -59,5 +59,5 @@ export function unseenCluster(nodes: readonly NodeAnswers[]): Outcome {
   const [first] = answering(nodes);
   if (first === undefined || !answering(nodes).every((node) => isApart(node, nodes))) return outcome([]);
   const checks = checkNames.filter((check) => !['members', 'running', 'clock'].includes(check));
-  return notChecked(checks, `only ${first.name} answers over HTTP, and it runs apart from the cluster`);
+  return notChecked(checks, `only ${first.name} answers over HTTP, and it is not connected to the other members`);
 }

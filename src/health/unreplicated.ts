@@ -38,7 +38,7 @@ const noteOf = (queues: readonly QueueId[]): HealthNote => ({
   check: 'unreplicated',
   level: 'ok',
   objects: queueSubjects(queues),
-  problem: `lasting queues in converted virtual hosts have no replicas, and are down while their node is: ${joinQueues(queues)}`,
+  problem: `classic queues in virtual hosts that were migrated to quorum queues have no replicas, so they are unavailable while their node is down: ${joinQueues(queues)}`,
   advice: lines(
     'Unless they must stay classic, make each a quorum queue:',
     ...queues

@@ -42,11 +42,12 @@ test('leaves out restarts and the warnings of healthy brokers, but not a member 
     logged('Channel is stopping with 2 pending publisher confirms', 700),
     logged('rabbit on node rabbit@b down', 600, 'info'),
     logged('during the restart', 550),
+    logged('** Node rabbit@b not responding **', 601, 'error'),
     logged('rabbit on node rabbit@b up', 500, 'info'),
     logged('rabbit on node rabbit@c down', 400, 'info'),
     logged('while it is away', 300),
   ];
-  expect(summary(log.join(''))).toEqual(['1 while it is away']);
+  expect(summary(log.join(''))).toEqual(['1 while it is away', '1 ** Node rabbit@b not responding **']);
 });
 
 test('the three reports of a crash are one group with its reason', () => {
@@ -65,7 +66,8 @@ test('hides secrets, and explains an error of the system', () => {
       logged('link to amqp://bob:hunter2@far failed: nxdomain', 8),
   );
   expect(text).toMatch(/3 times, last 8 s ago.*\n.*nxdomain means/);
-  expect(text).not.toMatch(/hunter2|No check failed/);
+  expect(text).not.toContain('hunter2');
+  expect(text).toContain('The broker repeats warnings');
 });
 
 test('what a client chooses stays text on one line, and hides or advises nothing', () => {
@@ -110,8 +112,10 @@ test('a finding that points to doctor is explained, or said to be unexplained', 
 test('a finding leads to the node whose check has failed', () => {
   const down = { node: 'rabbit@b', branches: [{ title: 'its machine', items: [failure('service', 'is stopped')] }] };
   const examined = withWarnings([{ node: 'rabbit@a', branches: [] }, down], new Map(), [symptom], now);
-  expect(treeText(examined.slice(0, 1), false)).toContain('see the report on rabbit@b');
+  expect(treeText(examined.slice(0, 1), false)).toContain('Look at rabbit@b first');
   expect(examined[1]).toEqual(down);
+  const away: Symptom = { check: 'running', level: 'critical', node: 'rabbit@b', problem: 'is down', advice: '' };
+  expect(doctor(logged("queue 'events' in vhost '/': no answer"), [symptom, away])).not.toContain('Fix first');
 });
 
 test('epoch times become dates, and their entries can be about clients', () => {

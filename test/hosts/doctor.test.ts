@@ -49,7 +49,9 @@ withLab('trixie', 'doctor', (lab: () => Lab) => {
     const { code, bad, items } = await doctor();
     expect({ code, bad }).toEqual({ code: 0, bad: [] });
     // The log may still show what an earlier file has done.
-    expect(items.map(({ name }) => name).filter((name) => !['disconnects', 'rare warnings'].includes(name))).toEqual([
+    expect(
+      items.map(({ name }) => name).filter((name) => !['disconnects', 'warnings', 'rare warnings'].includes(name)),
+    ).toEqual([
       ...['SSH', 'root', 'package', 'cookie', 'disk', 'service', 'epmd', 'clock', 'log'],
       ...[first.node, 'cookie', 'name', 'port', 'HTTP', 'user', 'proxy', 'alarms', 'vhosts', 'memory-limit', 'clients'],
     ]);

@@ -149,7 +149,7 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
     const { output: health } = await operator.type('rabbitctl health');
     // The frameworks still use the deprecated features that the operator has permitted.
     expect.soft(new Set(health.match(/(?<=^ +[!✗] )[\w-]+/gm)), health).toEqual(new Set(['deprecated-features']));
-    expect.soft(health).toContain('lasting queues in converted virtual hosts have no replicas');
+    expect.soft(health).toContain('migrated to quorum queues have no replicas');
 
     const { decisions, plans } = operator.notes;
     const counts = applications.count(all, 0, calm[1]);

@@ -36,7 +36,7 @@ export async function checkMemoryLimit(
     (await host.run(['sh', '-c', limitScript, 'rabbitctl', String(pid), '/proc'], { deadline: 10_000 })).stdout,
 ): Promise<readonly HealthFinding[]> {
   if (typeof alarm !== 'number' || !/^\d+$/.test(String(pid)))
-    throw new CheckFailed('the node does not report its memory alarm and its process');
+    throw new CheckFailed('the node does not report its mem_limit or its os_pid');
   const stdout = await read();
   if (!/^end$/m.test(stdout)) throw new HiddenControlGroup("the broker's control group is not visible");
   const limit = Math.min(...[...stdout.matchAll(/limit (\d+)$/gm)].map(([, bytes]) => Number(bytes)));

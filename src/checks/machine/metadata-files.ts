@@ -11,7 +11,7 @@ export function deletedMetadata(node: string): { readonly problem: string; reado
       "Before RabbitMQ 4.3, rabbitmqctl's reset followed by join_cluster causes this. Do not stop the node or its application.",
       `Check that the cluster can spare it for a moment: ${commandToType('check_if_node_is_quorum_critical', [], { node })}`,
       `Then put the files back, which restarts RabbitMQ on this node and keeps its data: ${commandToType('eval', [restoreFiles], { node })}`,
-      'If its data is no longer needed, the command shutdown stops it without this check.',
+      'If its data is no longer needed, you can stop the node with the command shutdown, which does not check for this fault.',
     ),
   };
 }

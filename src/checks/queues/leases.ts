@@ -46,12 +46,12 @@ export function expiringFinding(queues: readonly Queue[]): HealthFinding {
     check: 'leases',
     level: 'warning',
     objects: queueSubjects(queues),
-    problem: `quorum queues with expires have no consumer, and will be deleted with their messages even if clients declare them again: ${joinQueueNames(queues)}`,
+    problem: `quorum queues with x-expires or the policy key expires have no consumer, and will be deleted with their messages even if clients declare them again: ${joinQueueNames(queues)}`,
     advice: lines(
       'Start their consumers. A delay queue, as in Symfony or Laravel, has none, and must be a classic queue.',
-      `If clients declare them without a type, first turn on the relaxed check, which the other quorum queues then need:\n${settingCommands(relaxedCheckSetting, 'true')}`,
+      `If clients declare them without a type, first relax the check of redeclarations, so that they can still declare the remaining quorum queues:\n${settingCommands(relaxedCheckSetting, 'true')}`,
       ...vhosts.slice(0, 5).map((vhost) => `Then make new queues classic: ${setType(vhost)}`),
-      'Make those that exist classic, with their messages:',
+      'Convert the existing queues to classic ones, which keeps their messages:',
       ...queues
         .slice(0, 5)
         .map(({ vhost = '/', name = '' }) => `  ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`),

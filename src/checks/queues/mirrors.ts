@@ -35,7 +35,7 @@ export const missingMirrorsFinding = (queues: readonly MirroredQueue[]): HealthF
 
 /** A queue that is declared while the other nodes boot can stay without mirrors, and sync_queue adds none (3.13.7). */
 export const addMirrorsAdvice = (): string =>
-  `RabbitMQ adds missing mirrors when their policy changes. Add a key that it lacks, with the default value, such as: ${commandToType('update_policy', ['POLICY'], { vhost: 'VHOST', set: 'ha-promote-on-shutdown=when-synced' })}`;
+  `RabbitMQ adds missing mirrors when their policy changes. To cause such a change, add a key with its default value to the policy, for example: ${commandToType('update_policy', ['POLICY'], { vhost: 'VHOST', set: 'ha-promote-on-shutdown=when-synced' })}`;
 
 /** Returns indented lines with the commands that synchronise the first few queues. */
 export const syncCommands = (queues: readonly MirroredQueue[]): readonly string[] => [

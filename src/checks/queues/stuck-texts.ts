@@ -69,7 +69,7 @@ const texts: Record<StuckCheck, { readonly problem: string; remedy(found: readon
       )?.recent;
       return lines(
         "The client requeues what it cannot process, or loses its channel each time. Look for the error in the client's log.",
-        'Let it reject such messages without requeue, so that they go to the dead letter exchange.',
+        'The consumer should reject such messages without requeue, so that they go to the dead letter exchange.',
         unkept && `${queueName(unkept.vhost, unkept.name)} has none, and would drop them. ${keepAdvice(unkept)}`,
       );
     },
@@ -95,7 +95,7 @@ function stalledRemedy(found: readonly Stuck[]): string {
       'Unless its work takes this long, the client hangs or omits the acknowledgement: repair and restart it.',
     closable &&
       lines(
-        'When a connection closes, its messages are delivered again, which counts towards a delivery limit, and its exclusive and auto-delete queues go.',
+        'When a connection closes, its messages are delivered again, which counts towards a delivery limit, and its exclusive and auto-delete queues are deleted.',
         `Close that of ${ownerOf(closable.connection)}: ${commandToType('close_connection', [closable.connection.name ?? '', 'stuck'])}`,
       ),
   );

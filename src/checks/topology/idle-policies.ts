@@ -59,5 +59,5 @@ function adviceFor({ kind, policy: { vhost, name = '', definition = {} }, obstac
     return `Only one policy applies to an object. Merge them, or see what a higher priority would do: ${commandToType('update_policy', [name], { vhost, operator, priority: String(Math.floor(rival.priority ?? 0) + 1), 'dry-run': true })}`;
   if (keys.length > 0 && keys.length < Object.keys(definition).length)
     return `One such key switches the whole policy off. Remove it: ${commandToType('update_policy', [name], { vhost, operator, unset: keys })}`;
-  return `Unless it is meant for later objects, compare it with the queues: ${commandToType('list_queues', ['name', 'type', 'policy'], { vhost })}`;
+  return `Unless the policy is meant for objects that will be declared later, compare its pattern with the queues: ${commandToType('list_queues', ['name', 'type', 'policy'], { vhost })}`;
 }

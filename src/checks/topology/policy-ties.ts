@@ -135,5 +135,5 @@ const unknownNote = (objects: readonly Subject[]): HealthNote => ({
   level: 'ok',
   objects,
   problem: `policies of equal priority may match ${joinNames(noteNames(objects))}; only the broker can match their keys or patterns`,
-  advice: `Ask it about a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
+  advice: `Ask the broker which policies match a queue: ${commandToType('list_policies_that_match', ['QUEUE'], { vhost: 'VHOST' })}`,
 });
