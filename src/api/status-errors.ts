@@ -121,7 +121,8 @@ export function isProxyPage(status: number, server: string | undefined, text: st
 function requiredTag(request: string, path: string, reason: string): string | undefined {
   // Any user who can log in can list policies.
   const onlyLists = request.startsWith('GET ') && /^policies(\/[^/]+)?$/.test(path);
-  if (/^(policies|parameters|global-parameters)(\/|$)/.test(path) && !onlyLists) return 'policymaker';
+  if (/^(policies|parameters|global-parameters)(\/|$)/.test(path) && !onlyLists)
+    return /^not administrator user$/i.test(reason) ? 'administrator' : 'policymaker';
   // Any user may close their own connections.
   if (request.startsWith('DELETE ') && path.startsWith('connections/')) return 'administrator';
   // Since 4.3, restarting shovels and links needs policymaker, and listing them needs monitoring. administrator covers

@@ -1,4 +1,5 @@
 import { unescape as percentDecode } from 'node:querystring';
+import { getCurrentUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, parsedOption, text } from '../cli/flags/input.js';
 import {
@@ -13,10 +14,11 @@ import {
 } from '../cli/flags/links.js';
 import { checkNewName } from '../cli/flags/topology.js';
 import { declareLink } from '../cli/support/links.js';
-import { CliError, NotFound, UsageError } from '../errors.js';
+import { AlreadyExists, CliError, DataError, NotFound, NotPermitted, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
 import { commandToType } from '../text/advice.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override readonly section = 'parameters';
@@ -108,13 +110,28 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
       cluster.api,
       { kind: 'shovel', vhost: flags.vhost, name: args.name, settings },
       flags.replace,
-    );
+    ).catch((error: unknown) => this.#explainRefusal(error));
     if (warning !== undefined) note(warning);
     if (isStored && !flags.quiet && !flags.silent)
       note(
         `The shovel connects in the background. To see its state: ${commandToType('shovel_status', [], { 'all-nodes': true })}`,
       );
     return nothing;
+  }
+
+  /** Rethrows the error, with the next step if the broker may have refused a default URI. */
+  async #explainRefusal(error: unknown): Promise<never> {
+    const { cluster, flags } = this;
+    const [role] = roles.filter((one) => flags[`${one}-uri`] === undefined);
+    if (!(error instanceof DataError || error instanceof NotPermitted) || error instanceof AlreadyExists || !role)
+      throw error;
+    const { rabbitmq } = await cluster.version();
+    if (!hasFeature(rabbitmq, 'direct_uris_only_for_administrators')) throw error;
+    const { name, tags } = await getCurrentUser(cluster.api);
+    if (tags.includes('administrator')) throw error;
+    const uri = `amqp://${encodeURIComponent(name)}@/${encodeURIComponent(flags.vhost)}`;
+    const hint = `RabbitMQ ${rabbitmq} lets only administrators omit a password. For each end in this virtual host, add options such as --${role}-uri ${uri} --${role}-password-file FILE`;
+    throw Object.assign(error, { hint });
   }
 
   async #deliveryLimitWarning(): Promise<string | undefined> {

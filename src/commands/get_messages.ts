@@ -64,6 +64,16 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     const { messageBlocks } = await import('../describe/message-text.js');
     // The terminal has the only copy of a message that was removed.
     const view = (_: unknown, layout: Layout) => messageBlocks(messages, removes || truncate !== undefined, layout);
+    const left = messages.at(-1)?.message_count ?? 0;
+    if (messages.length < count && left > 0) {
+      note(
+        `Warning: the broker returned only ${counted(messages.length, 'message')}, although ${left} more are ready.`,
+      );
+      this.context.note('  It limits one fetch (management.polling_consumer.max_messages and max_payload_bytes).');
+      this.context.note(
+        `  To read more over AMQP: ${commandToType('dump-messages', [args.queue], { vhost, file: 'FILE' })}`,
+      );
+    }
     if (messages.length > 0) {
       if (removes) return { ...this.#removed(messages), view };
       await this.#warnOfDeliveryLimit(messages);

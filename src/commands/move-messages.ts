@@ -29,7 +29,8 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     tag: 'policymaker',
     lines: [
       httpTo('one node', 'policymaker'),
-      'with --to: the plugin rabbitmq_shovel; with --to-origin: AMQP to one node',
+      'with --to: the plugin rabbitmq_shovel, and from 4.3.8 and 4.4.1 the tag administrator',
+      'with --to-origin: AMQP to one node',
     ],
   };
   static override risky = true;

@@ -19,6 +19,7 @@ import {
   vhostMovesParameter,
 } from '../cluster/runs/lock-record.js';
 import { storedMigration } from '../cluster/runs/migration-objects.js';
+import { unpacked } from '../cluster/runs/packed-records.js';
 import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
 import { parseVhostMoves, type VhostMove } from '../cluster/runs/vhost-moves.js';
 import { CliError, DataError, Interrupted, NotPermitted } from '../errors.js';
@@ -66,7 +67,7 @@ export async function findRuns(nodes: readonly NodeAnswers[]): Promise<Runs> {
     const shown =
       held ?? betweenHops ?? lockRecordOf(parsePausedMoves(stored.get(pausedMovesParameter)).at(-1)?.lock, members);
     run = shown && runUnderWay(shown);
-    const options = asRecord(asRecord(stored.get(planParameter)).options);
+    const options = asRecord(asRecord(unpacked(stored.get(planParameter), planParameter)).options);
     const planned = asRecord(options.migration ?? options.change).vhost;
     const closed = [...stored]
       .flatMap(([name, value]) => (name.startsWith(migrationParameterPrefix) ? closedBy(name, value, members) : []))

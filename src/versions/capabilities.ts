@@ -185,6 +185,11 @@ export const features = {
   counts_of_one_queue: { since: '3.13.7' },
   current_counts_of_one_queue: { since: '4.0.0' },
 
+  // Release notes 4.3.8 and 4.4.1.
+  limit_of_global_parameters: { since: '4.4.1' },
+  direct_uris_only_for_administrators: { since: ['4.3.8', '4.4.1'] },
+  shovels_drop_oversized_messages: { since: '4.4.1' },
+
   // Clients and messages. Source: the release notes.
   // AMQP 1.0 is part of the broker: it has new addresses, and a reader of AMQP 0-9-1 loses some of its properties.
   native_amqp10: { since: '4.0.0' },

@@ -1,5 +1,5 @@
 import type { ConfigRule } from './config-settings.js';
-import { entersSpan, type VersionSpan } from './upgrade-path.js';
+import { entersSpan, stricterHttpSpan, type VersionSpan } from './upgrade-path.js';
 
 /** What a version changes. `advice` follows `problem` after `separator`, by default a colon. */
 export interface ConfigChange extends Pick<ConfigRule, 'level' | 'problem' | 'source'> {
@@ -111,9 +111,8 @@ export const pluginsOf = (enabledPlugins: string): readonly string[] =>
 export const pluginChangesBetween = (from: string, to: string): readonly PluginChange[] =>
   changes.filter((change) => entersSpan(change, from, to));
 
-interface PluginChange extends ConfigChange {
+interface PluginChange extends ConfigChange, VersionSpan {
   readonly plugin: string;
-  readonly since: string;
   /** The plugin does nothing from this version on, so a node may come back without it. */
   readonly ends?: true;
 }
@@ -188,6 +187,20 @@ const changes: readonly PluginChange[] = [
     source: 'reports of the release notes 4.4.0',
     problem: 'no longer builds on AMQP 0-9-1',
     advice: 'test its clients',
+  },
+  {
+    ...stricterHttpSpan,
+    plugin: 'rabbitmq_shovel',
+    level: 'warning',
+    source: 'release notes 4.3.8, 4.4.1',
+    problem: 'lets only administrators declare a shovel with a URI that has neither host nor password, such as amqp://',
+  },
+  {
+    plugin: 'rabbitmq_shovel',
+    since: '4.4.1',
+    level: 'warning',
+    source: 'release notes 4.4.1',
+    problem: "drops a message that exceeds the destination's max_message_size, instead of trying it again",
   },
 ];
 

@@ -18,8 +18,8 @@ export interface PathFacts {
 
 /**
  * The direct rolling upgrade targets of each series. Sources: RabbitMQ's upgrade guide (docs/upgrade.md, and
- * version-3.13's), release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0. The hop to
- * 4.4 follows from its flag rabbitmq_4.4.0, which depends on that of 4.3.
+ * version-3.13's), release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0, and the guide
+ * rolling-upgrade of 4.4.
  */
 const hops: Readonly<Record<string, readonly string[]>> = {
   '3.7': ['3.8'],
@@ -31,7 +31,7 @@ const hops: Readonly<Record<string, readonly string[]>> = {
   '3.13': ['4.0', '4.1', '4.2'],
   '4.0': ['4.1', '4.2'],
   '4.1': ['4.2'],
-  '4.2': ['4.3'],
+  '4.2': ['4.3', '4.4'],
   '4.3': ['4.4'],
   '4.4': [],
 };
@@ -50,7 +50,7 @@ export const isBeyondTables = (version: string): boolean => compareVersions(seri
 
 /**
  * Newest open-source patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5 and the
- * website's oss-tags.json, Debian's package for 4.3.
+ * website's oss-tags.json; release notes 4.3.8 and 4.4.1.
  */
 const newestPatch: Readonly<Record<string, string>> = {
   '3.8': '3.8.35',
@@ -62,8 +62,8 @@ const newestPatch: Readonly<Record<string, string>> = {
   '4.0': '4.0.9',
   '4.1': '4.1.8',
   '4.2': '4.2.9',
-  '4.3': '4.3.6',
-  '4.4': '4.4.0',
+  '4.3': '4.3.8',
+  '4.4': '4.4.1',
 };
 
 /**
@@ -129,78 +129,78 @@ export function legalChain(from: string, to: string): readonly string[] {
 }
 
 interface UpgradeCaveat {
-  readonly from: string;
-  readonly to: string;
   readonly applies: (from: string, to: string) => boolean;
   readonly message: string;
   /** Concerns only a cluster that runs both versions. */
   readonly whileMixed?: true;
 }
 
-/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5, 4.4.0; server#11380, #15271, #17331. */
+/** A change of behaviour concerns every hop that crosses its release. */
+const crosses = (span: VersionSpan) => (from: string, to: string) => entersSpan(span, from, to);
+
+const isHop = (from: string, to: string, series: string): boolean => `${seriesOf(from)} ${seriesOf(to)}` === series;
+
+/** The changes that 4.3.8 and 4.4.1 share. */
+export const stricterHttpSpan: VersionSpan = { since: '4.3.8', until: '4.4.0', againSince: '4.4.1' };
+
+/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5, 4.3.8, 4.4.0, 4.4.1; server#11380, #15271, #17331. */
 const caveats: readonly UpgradeCaveat[] = [
   {
-    from: '3.12',
-    to: '3.13',
-    applies: (from, to) => isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4'),
+    applies: (from, to) => isHop(from, to, '3.12 3.13') && isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4'),
     message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
   },
   {
-    from: '4.1',
-    to: '4.2',
-    applies: (from, to) => !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3'),
+    applies: (from, to) => isHop(from, to, '4.1 4.2') && !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3'),
     whileMixed: true,
     message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
   },
   {
-    from: '4.2',
-    to: '4.3',
-    applies: (_, to) => !isAtLeast(to, '4.3.5'),
+    applies: (from, to) => isHop(from, to, '4.2 4.3') && !isAtLeast(to, '4.3.5'),
     whileMixed: true,
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
-    from: '3.13',
-    to: '4',
-    applies: () => true,
+    applies: crosses({ since: '4.0.0' }),
     message:
-      'quorum queues that have none get a delivery limit of 20, beyond which messages are dead-lettered or dropped: make sure that they have a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
+      'quorum queues without a delivery limit get the default limit of 20, beyond which messages are dead-lettered or dropped. Give them a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
   },
   {
-    from: '4.2',
-    to: '4.3',
-    applies: () => true,
+    applies: crosses({ since: '4.3.0' }),
     message:
-      'classic queues and streams no longer time out a stuck consumer, and a quorum queue cancels it instead of closing its channel',
+      "classic queues and streams no longer time out a stuck consumer. A quorum queue cancels that consumer instead of closing the consumer's channel",
   },
   {
-    from: '4',
-    to: '4.3',
-    applies: (from, to) => entersSpan({ since: '4.3.6' }, from, to),
+    applies: crosses({ since: '4.3.6' }),
     message: 'a transaction may publish at most 10,000 messages (channel_tx_message_max)',
   },
   {
-    from: '4.3',
-    to: '4.4',
-    applies: () => true,
+    applies: crosses(stricterHttpSpan),
     message:
-      'messages that 3.13 or earlier stored lose their AMQP 1.0 sections, and its stream entries their delivery mode, priority and expiration: read them first if that matters',
+      'the HTTP API returns at most 1,000 messages for one fetch from a queue, refuses to publish during an alarm, and needs the tag administrator for some runtime parameters. Check the scripts that use it',
   },
   {
-    from: '4.3',
-    to: '4.4',
-    applies: (from) => !isAtLeast(from, '4.3.7'),
+    applies: crosses({ since: '4.4.0' }),
+    message:
+      'messages that were stored by 3.13 or earlier lose their AMQP 1.0 sections, and such stream entries lose their delivery mode, priority and expiration. If that matters, consume them before the upgrade',
+  },
+  {
+    applies: crosses({ since: '4.4.1' }),
+    message:
+      'the definition of a policy may have at most 64 KiB (policies.max_definition_size), and a global parameter 128 KiB (runtime_parameters.global.max_value_size)',
+  },
+  {
+    applies: (from, to) => entersSpan({ since: '4.4.0' }, from, to) && !isAtLeast(from, '4.3.7'),
     whileMixed: true,
-    message: 'if this upgrade also moves Erlang from 27 to 28 or later, upgrade to 4.3.7 first',
+    message:
+      'if this upgrade also moves Erlang from 27 to 28 or later, upgrade to 4.3.7 first. Or keep Erlang 27 with --erlang 27, and upgrade Erlang afterwards',
   },
 ];
 
 /** Returns the caveats of a supported upgrade. */
 export function pathWarnings(from: string, to: string, fullStop = false): readonly string[] {
-  const starts = (version: string, series: string) => seriesOf(version) === series || version.startsWith(`${series}.`);
   const messages = caveats
     .filter(({ whileMixed }) => !(fullStop && whileMixed))
-    .filter((caveat) => starts(from, caveat.from) && starts(to, caveat.to) && caveat.applies(from, to))
+    .filter(({ applies }) => applies(from, to))
     .map(({ message }) => message);
   return seriesOf(from) === seriesOf(to) ? messages : [...messages, ...olderPatchWarnings(from, to)];
 }
@@ -236,7 +236,7 @@ function prereleaseKey(version: string): string {
 export const newestKnownPatch = (series: string): string | undefined => newestPatch[series];
 
 /** The guide which-erlang also describes commercial and announced patches, which no advice names. */
-const lastDescribedPatch: Readonly<Record<string, string>> = { ...newestPatch, '4.2': '4.2.11', '4.3': '4.3.7' };
+const lastDescribedPatch: Readonly<Record<string, string>> = { ...newestPatch, '4.2': '4.2.11' };
 
 /** Returns the newest patch whose Erlang versions are known, if `version` is a later patch of that series. */
 export function lastKnownPatchBefore(version: string): string | undefined {

@@ -3,6 +3,7 @@ import { asRecord } from '../../api/shapes.js';
 import { accountName } from '../../system/account.js';
 import { isWindows } from '../../system/platform.js';
 import { commandToType } from '../../text/advice.js';
+import { unpacked } from './packed-records.js';
 import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.js';
 import type { PartOf } from './run-options.js';
 import type { StateName } from './state-name.js';
@@ -143,7 +144,7 @@ export function parsePausedMoves(value: unknown): readonly { readonly lock: Lock
   const origin = `global parameter ${pausedMovesParameter}`;
   const hint = `To forget the paused moves, which loses no message: ${commandToType('clear_global_parameter', [pausedMovesParameter])}`;
   const check = <T>(stored: unknown, fields: StoredShape['fields']) => checkStored<T>(stored, { origin, hint, fields });
-  const text = check<{ moves: string }>(value, { moves: 'string' }).moves;
+  const text = check<{ moves: string }>(unpacked(value, pausedMovesParameter), { moves: 'string' }).moves;
   return check<{ moves: unknown[] }>(`{"moves":${text}}`, { moves: 'array' })
     .moves.map(asRecord)
     .map((move) => ({ ...move, lock: check<LockRecord>(move.lock, lockFields), plan: check(move.plan, planFields) }));

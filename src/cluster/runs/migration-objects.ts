@@ -3,13 +3,14 @@ import { asRecord } from '../../api/shapes.js';
 import { commandToType } from '../../text/advice.js';
 import { utf8Chunks } from '../../text/text-input.js';
 import { migrationParameterPrefix } from './lock-record.js';
+import { unpacked } from './packed-records.js';
 
 /** Every temporary queue, exchange, policy, shovel and upstream of a migration has a name that starts like this. */
 export const temporaryPrefix = 'rabbitctl-migrate.';
 
 /** Reads the parameter of a migration or of a change. Earlier releases ignore the keys of a change, which they would take for a conversion. */
 export function storedMigration(value: unknown): { readonly members: unknown; readonly text: unknown } {
-  const { members, migration, nodes, change } = asRecord(value);
+  const { members, migration, nodes, change } = asRecord(unpacked(value, `${migrationParameterPrefix}*`));
   return change === undefined ? { members, text: migration } : { members: nodes, text: change };
 }
 

@@ -2,6 +2,7 @@
 
 import { commandInCluster } from '../../text/advice.js';
 import { vhostMovesParameter } from './lock-record.js';
+import { unpacked } from './packed-records.js';
 import { checkStored } from './stored-version.js';
 
 export interface VhostMove {
@@ -28,7 +29,8 @@ export interface VhostMove {
 export function parseVhostMoves<Move extends VhostMove>(value: unknown, members: readonly string[]): readonly Move[] {
   if (value === undefined) return [];
   const place = { origin: `global parameter ${vhostMovesParameter}`, hint: 'Restore it from exported definitions.' };
-  const { moves } = checkStored<{ moves: string }>(value, { ...place, fields: { moves: 'string' } });
+  const plain = unpacked(value, vhostMovesParameter);
+  const { moves } = checkStored<{ moves: string }>(plain, { ...place, fields: { moves: 'string' } });
   return checkStored<{ moves: unknown[] }>(`{"moves":${moves}}`, { ...place, fields: { moves: 'array' } })
     .moves.map((move) => checkStored<Move>(move, { ...place, fields }))
     .filter((move) => move.members.some((name) => members.includes(name)));

@@ -1,6 +1,6 @@
 import { printJson } from '../../api/json.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
 import { listEveryQueue, listQueueRecords, type Queue } from '../../api/queues.js';
 import { QueueUnlisted } from '../../api/unlisted-queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -17,7 +17,7 @@ import type { VhostRun } from '../../runs/vhosts/vhost-run.js';
 import { commandToType } from '../../text/advice.js';
 import type { Expiries } from './expiries.js';
 import { anyFault, demandMembers } from './members.js';
-import { isTemporary, type Migration, migrationParameter, parameterValue } from './plan/record.js';
+import { isTemporary, type Migration, migrationParameter, storeMigration } from './plan/record.js';
 import { measureRoundTrip } from './plan/speed.js';
 import type { CountReady } from './ready-counts.js';
 
@@ -66,7 +66,7 @@ export class MigrationRun extends StateWork implements VhostRun {
     const record = { ...this.record, ...changes };
     const name = migrationParameter(record.vhost);
     await this.engine.lock.check();
-    await putGlobalParameter(this.api, name, parameterValue(record, this.engine.plan.members));
+    await storeMigration(this.api, record, this.engine.plan.members);
     await this.wait(async () => {
       const { text } = storedMigration(await getGlobalParameter(this.api, name));
       return text === printJson(record) || `the cluster has not stored global parameter ${name}`;

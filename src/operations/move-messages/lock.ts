@@ -3,7 +3,7 @@
 
 import { TagNeeded } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { listVhosts } from '../../api/vhosts.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -19,6 +19,7 @@ import {
   placeOfLock,
   thisOwner,
 } from '../../cluster/runs/lock-record.js';
+import { getRecord, putRecord } from '../../cluster/runs/packed-records.js';
 import { CheckFailed, Locked } from '../../errors.js';
 import type { LockedRun, LockKind } from '../../runs/lock/lock-kind.js';
 import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.js';
@@ -138,7 +139,7 @@ class MoveLock extends RunLock {
     try {
       const paused = await readPausedMove(api, run);
       if (paused === undefined) return;
-      if (paused.progress !== undefined) await putGlobalParameter(api, moveParameter, paused.progress);
+      if (paused.progress !== undefined) await putRecord(api, moveParameter, paused.progress, { run });
       await writePausedMove(api, run, undefined);
     } catch (error) {
       this.drop();
@@ -154,7 +155,7 @@ class MoveLock extends RunLock {
       plan,
       record: { run },
     } = this.#locked;
-    const [lock, progress] = await Promise.all([this.read(), getGlobalParameter(api, moveParameter)]);
+    const [lock, progress] = await Promise.all([this.read(), getRecord(api, moveParameter)]);
     if (lock?.run !== run) return;
     await writePausedMove(api, run, { lock, plan, progress });
     await this.release();

@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../../api/management-api.js';
-import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { moveParameter } from '../../cluster/runs/lock-record.js';
+import { getRecord, putRecord } from '../../cluster/runs/packed-records.js';
 import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
 import { CheckFailed, type CliError, Defect, TimedOut, Unavailable } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
@@ -94,11 +94,13 @@ export class MoveRun {
     const progress = { ...this.progress, ...changes };
     await this.engine.lock.check();
     // As text, because brokers turn `{}` in a parameter into `[]`.
-    await putGlobalParameter(this.api, moveParameter, {
-      version: storedVersion,
-      run: this.engine.run,
-      progress: JSON.stringify(progress),
-    });
+    const { run } = this.engine;
+    await putRecord(
+      this.api,
+      moveParameter,
+      { version: storedVersion, run, progress: JSON.stringify(progress) },
+      { run },
+    );
     this.progress = progress;
   }
 
@@ -193,7 +195,7 @@ export function moveOptionsOf({ move }: MoveRunOptions): MoveOptions {
 
 /** Returns undefined if this run has stored no progress. Throws DataError if the parameter is damaged. */
 export async function readProgress(api: ManagementApi, run: string): Promise<MoveProgress | undefined> {
-  const current = asRecord(await getGlobalParameter(api, moveParameter));
+  const current = asRecord(await getRecord(api, moveParameter));
   const stored = current.run === run ? current : asRecord((await readPausedMove(api, run))?.progress);
   if (stored.run !== run) return undefined;
   const hint = `Delete it, then abort the run: ${commandToType('clear_global_parameter', [moveParameter])}`;

@@ -1,6 +1,7 @@
 import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
 import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/runs/lock-record.js';
+import { putRecord } from '../../cluster/runs/packed-records.js';
 import { storedVersion } from '../../cluster/runs/stored-version.js';
 import type { MovePlan } from './options.js';
 
@@ -23,7 +24,7 @@ export async function writePausedMove(api: ManagementApi, run: string, move: Pau
   const moves = [...(await readPausedMoves(api)).filter(({ lock }) => lock.run !== run), ...(move ? [move] : [])];
   if (moves.length === 0) await deleteGlobalParameter(api, pausedMovesParameter);
   // As text, because brokers turn `{}` in a parameter into `[]`.
-  else await putGlobalParameter(api, pausedMovesParameter, { version: storedVersion, moves: JSON.stringify(moves) });
+  else await putRecord(api, pausedMovesParameter, { version: storedVersion, moves: JSON.stringify(moves) });
 }
 
 export const describePausedMove = ({ lock, plan: { options } }: PausedMove): string =>

@@ -1,4 +1,5 @@
 import { listNodes } from '../../api/nodes.js';
+import { getCurrentUser } from '../../api/users.js';
 import { checkVhost } from '../../api/vhosts.js';
 import { systemClock } from '../../async/clock.js';
 import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
@@ -14,6 +15,7 @@ import { bytesIn } from '../../queues/rules/room.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
+import { oversizedFindings } from '../../runs/steps/oversized-messages.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -117,6 +119,8 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
       ...toVerdicts('delivery-limit', messages > 0 ? checkDeliveryLimit(options, source, messages) : [], ''),
       ...toVerdicts('delivery-limit', isExposed ? await checkShovelNode(cluster, vhost, source, target) : [], ''),
       ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
+      ...toVerdicts('permissions', await checkShovelUser(cluster, rabbitmq), ''),
+      ...toVerdicts('message-size', messages > 0 ? await checkMessageSize(cluster, nodes, source) : [], ''),
       ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
       ...toVerdicts('protocols', messages > 0 ? await checkAmqp10Clients(cluster, vhost) : [], ''),
     ],
@@ -142,6 +146,27 @@ async function checkPlugin(
   if (missingPlugin({ nodes, settings: [] }, 'rabbitmq_shovel').length === 0) return [];
   // The statistics lack a plugin that was just enabled.
   return missingPlugin({ nodes, settings: await readSettings(cluster, nodes) }, 'rabbitmq_shovel');
+}
+
+/** The shovels connect inside the node, without a password. */
+async function checkShovelUser({ api }: Cluster, version: string): Promise<readonly RunFinding[]> {
+  if (!hasFeature(version, 'direct_uris_only_for_administrators')) return [];
+  const { name, tags } = await getCurrentUser(api);
+  if (tags.includes('administrator')) return [];
+  const problem = `RabbitMQ ${version} lets only administrators start the temporary shovels of a move, and user ${name} lacks the tag administrator`;
+  return [blocker(problem, 'Log in as an administrator with --username, or use dump-messages and load-messages.')];
+}
+
+async function checkMessageSize(
+  cluster: Cluster,
+  nodes: Awaited<ReturnType<typeof visibleNodes>>,
+  source: QueueFacts,
+): Promise<readonly RunFinding[]> {
+  const { rabbitmq } = await cluster.version();
+  if (!hasFeature(rabbitmq, 'shovels_drop_oversized_messages')) return [];
+  const settings = nodes === undefined ? [] : await readSettings(cluster, nodes);
+  const backlog = { name: source.name, messages: source.counts?.messages, bytes: bytesIn(source) };
+  return oversizedFindings(rabbitmq, settings, [backlog]);
 }
 
 /** The count of a quorum queue lacks the messages of the last seconds. */

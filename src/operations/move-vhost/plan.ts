@@ -31,6 +31,7 @@ import { type Definitions, readDefinitions, withRecord } from './definitions.js'
 import { clusterVerdicts, linksIn, type MoveSurvey, messageVerdicts, type SideSurvey } from './move-checks.js';
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
 import { isStillClosed, readRecords } from './record.js';
+import { recordSizeVerdicts } from './record-size.js';
 import { lanes } from './side.js';
 import { targetVerdicts } from './target-checks.js';
 
@@ -75,6 +76,7 @@ export async function planMove(
     ...(held ? [{ check: 'lock', level: 'blocker', problem: `on ${to}, ${lockedBy(held).message}` } as const] : []),
     ...standingVerdicts(survey, isRest),
     ...(await clusterVerdicts(survey, signal)),
+    ...(await recordSizeVerdicts(survey)),
     ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
     ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey)), ...messageVerdicts(survey)]),
   ];

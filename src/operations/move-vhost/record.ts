@@ -1,8 +1,9 @@
 import { printJson } from '../../api/json.js';
 import { connectionLimit } from '../../api/limits.js';
 import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
+import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
 import { vhostMovesParameter } from '../../cluster/runs/lock-record.js';
+import { putRecord } from '../../cluster/runs/packed-records.js';
 import { parseVhostMoves, type VhostMove } from '../../cluster/runs/vhost-moves.js';
 import type { MovedMessages } from '../../runs/records/event.js';
 import type { ExpectedCount } from '../../runs/vhosts/compare-counts.js';
@@ -42,7 +43,7 @@ export const readRecords = async (api: ManagementApi, members: readonly string[]
 /** The records are stored as text: brokers turn `{}` in a parameter into `[]`. */
 export async function writeRecords(api: ManagementApi, records: readonly MoveRecord[]): Promise<void> {
   if (records.length === 0) await deleteGlobalParameter(api, vhostMovesParameter);
-  else await putGlobalParameter(api, vhostMovesParameter, { version: 1, moves: printJson(records) });
+  else await putRecord(api, vhostMovesParameter, { version: 1, moves: printJson(records) });
 }
 
 export const keptIn = ({ kept = [] }: MoveRecord): ReadonlyMap<string, number> =>

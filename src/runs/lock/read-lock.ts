@@ -12,6 +12,7 @@ import {
   placeOfLock,
   planFields,
 } from '../../cluster/runs/lock-record.js';
+import { unpacked } from '../../cluster/runs/packed-records.js';
 import { checkStored } from '../../cluster/runs/stored-version.js';
 import { type CliError, Unavailable } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
@@ -94,7 +95,11 @@ export async function readStoredPlan(
   const stored = await getGlobalParameter(cluster.api, parameter);
   if (stored !== undefined && (asRecord(stored).run ?? held.run) === held.run) {
     const hint = 'Resume or abort the run on the machine that began it, which has its own copy.';
-    return checkStored<Plan>(stored, { origin: `global parameter ${parameter}`, fields: planFields, hint });
+    return checkStored<Plan>(unpacked(stored, parameter), {
+      origin: `global parameter ${parameter}`,
+      fields: planFields,
+      hint,
+    });
   }
   return {
     cluster: cluster.name,

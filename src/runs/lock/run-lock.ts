@@ -12,6 +12,7 @@ import {
   lockRecordOf,
   placeOfLock,
 } from '../../cluster/runs/lock-record.js';
+import { putRecord } from '../../cluster/runs/packed-records.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { storedVersion, UnreadableRecord } from '../../cluster/runs/stored-version.js';
 import { CliError, Locked } from '../../errors.js';
@@ -97,7 +98,8 @@ export class RunLock {
     await this.check();
     const { baseline: _, ...rest } = plan;
     const storedPlan: PlanParameter = { ...rest, version: storedVersion, run: this.#record.run };
-    await this.#ask((api) => putGlobalParameter(api, beside ? besidePlanParameter : this.#parameters.plan, storedPlan));
+    const parameter = beside ? besidePlanParameter : this.#parameters.plan;
+    await this.#ask((api) => putRecord(api, parameter, storedPlan, { run: storedPlan.run }));
     this.#stopBeating = this.#clock.every(
       heartbeatIntervalMs,
       () => void this.#write({}).catch((error) => this.#missed(error)),

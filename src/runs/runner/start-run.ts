@@ -11,6 +11,7 @@ import type { PlanResult } from '../engine/procedure.js';
 import { readBlockingLock } from '../lock/lock-kind.js';
 import { lockedBy } from '../lock/run-lock.js';
 import { checkEndedLinks } from '../preflight/ended-links.js';
+import { checkPlanSize } from '../preflight/plan-size.js';
 import { blockersIn, planJson, planText } from '../progress/plan-text.js';
 import { openRenderer } from '../progress/renderer.js';
 import { exitCodeOf, type RunEvent, type RunResult, verdictEvent } from '../records/event.js';
@@ -157,7 +158,8 @@ async function planRun(
   const ofLinks = await checkEndedLinks(console.cluster, spec, runNodes, planned.plan);
   const tried = (await procedure.tryPlan?.(console, runNodes, planned.plan)) ?? [];
   const local = [...(await programVerdicts({ options })), ...folderVerdicts(options, console.stateDirectory)];
-  return { ...planned, verdicts: [...planned.verdicts, ...ofLinks, ...tried, ...local] };
+  const ofSize = await checkPlanSize(console.cluster, planned.plan);
+  return { ...planned, verdicts: [...planned.verdicts, ...ofLinks, ...ofSize, ...tried, ...local] };
 }
 
 /** Chooses what a plan says about the trial of a new version. */

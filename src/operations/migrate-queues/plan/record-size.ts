@@ -1,8 +1,10 @@
 import { printJson } from '../../../api/json.js';
 import type { RunFinding } from '../../../checks/preflight/verdict.js';
+import { packedBytes, parameterLimitBytes, someCount } from '../../../cluster/runs/packed-records.js';
 import { counted } from '../../../format/prose.js';
 import { advisingSelection, finding } from '../../../runs/vhosts/findings.js';
 import { sizeText } from '../../../runs/vhosts/node-room.js';
+import { hasFeature } from '../../../versions/capabilities.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { bindingsOf, convertedQueues, type VhostPlan } from './vhost-plan.js';
 
@@ -11,30 +13,39 @@ const defaultBodyBytes = 10_000_000;
 /** Leaves room for the counts, and for bindings that are added after the plan. */
 const margin = 1.1;
 
-/** Blocks a run whose record would outgrow one request. Most of that growth would come after the lock-out. */
+/** Blocks a run whose record would outgrow one request or global parameter. Most of that growth would come after the lock-out. */
 export function recordSizeFindings(
-  { settings }: MigrationSurvey,
+  { settings, version }: MigrationSurvey,
   vhost: VhostSurvey,
   plan: VhostPlan,
 ): readonly RunFinding[] {
-  const queues = convertedQueues(plan).map((queue) => ({ ...queue, changes: [] }));
-  const added =
-    plan.into === undefined ? bindingsOf(vhost, queues) : vhost.queues.map(({ name }) => notesOfFinish(name));
-  // The record is JSON inside a JSON string.
-  const stored = printJson(printJson([queues, plan.copies, vhost.permissions, added]));
-  const bytes = Math.ceil(margin * Buffer.byteLength(stored));
+  const queues = [...convertedQueues(plan), ...plan.kept].map((queue) => ({ ...queue, changes: [] }));
+  const added = plan.into === undefined ? bindingsOf(vhost, queues) : vhost.queues.map(notesOfFinish);
+  const parts = [queues, plan.copies, vhost.permissions, added];
   const limits = settings.map(({ maxBodyBytes = defaultBodyBytes }) => maxBodyBytes);
-  const limit = limits.length === 0 ? defaultBodyBytes : Math.min(...limits);
+  const bodyLimit = limits.length === 0 ? defaultBodyBytes : Math.min(...limits);
+  const isPacked = hasFeature(version, 'limit_of_global_parameters');
+  // The record is JSON inside a JSON string.
+  const bytes = isPacked
+    ? packedBytes(printJson([...parts, plan.into === undefined && notesInPlace(queues)]))
+    : Math.ceil(margin * Buffer.byteLength(printJson(printJson(parts))));
+  const limit = isPacked ? parameterLimitBytes : bodyLimit;
   return finding(
     bytes > limit,
     'blocker',
-    `the record of a run with ${counted(queues.length, 'queue')} needs ${sizeText(bytes)}, and the broker accepts ${sizeText(limit)} in a request`,
-    `Convert the queues in place in ${Math.ceil(bytes / limit)} or more runs with --pattern, or raise management.http.max_body_size.`,
+    `the record of a run with ${counted(queues.length, 'queue')} needs ${sizeText(bytes)}, and the broker accepts ${sizeText(limit)} in ${isPacked ? 'a global parameter' : 'a request'}`,
+    `Convert the queues in place in ${Math.ceil(bytes / limit)} or more runs with --pattern${isPacked ? '' : ', or raise management.http.max_body_size'}.`,
   ).map(advisingSelection);
 }
 
+/** Stands for `counted`, `held` and the lists of names. Packed, they are no longer a small part of the record. */
+const notesInPlace = (queues: readonly { readonly name: string }[]) => [
+  queues.map((_, index) => someCount(index)),
+  queues.map(({ name }, index) => [name, someCount(queues.length + index)]),
+];
+
 /** Stands for the entries of one queue in `buffered` and `expected`. */
-const notesOfFinish = (name = '') => [
+const notesOfFinish = ({ name = '' }: { readonly name?: string }, index: number) => [
   name,
-  { name, messages: 1e6, hasTtl: false, expiresFrom: 1e12, deadLettersTo: [name] },
+  { name, messages: someCount(index), hasTtl: false, expiresFrom: 1e12, deadLettersTo: [name] },
 ];

@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
 import { parseJson, printJson } from '../../../api/json.js';
+import type { ManagementApi } from '../../../api/management-api.js';
 import { listGlobalParameters } from '../../../api/parameters.js';
 import type { Binding } from '../../../api/topology.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import { migrationParameterPrefix } from '../../../cluster/runs/lock-record.js';
 import { storedMigration, temporaryPrefix } from '../../../cluster/runs/migration-objects.js';
+import { packedVersion, putRecord } from '../../../cluster/runs/packed-records.js';
 import type { ClusterState } from '../../../cluster/runs/state-name.js';
 import { checkStored } from '../../../cluster/runs/stored-version.js';
 import type { PolicyCopy } from '../../../queues/quorum/policies.js';
@@ -91,10 +93,16 @@ export const digest = (name: string): string => createHash('sha256').update(name
 export const migrationParameter = (vhost: string): string => `${migrationParameterPrefix}${digest(vhost)}`;
 
 /** The migration is stored as text: brokers turn `{}` in a parameter into `[]`, which would change arguments. */
-export const parameterValue = (migration: Migration, members: readonly string[]): object =>
+export const parameterValue = (migration: Partial<Migration>, members: readonly string[]): object =>
   migration.command === undefined
     ? { members, migration: printJson(migration) }
     : { nodes: members, change: printJson(migration) };
+
+/** Throws API errors. An older rabbitctl would overlook a packed record without its members and a version inside. */
+export function storeMigration(api: ManagementApi, migration: Migration, members: readonly string[]): Promise<void> {
+  const outline = parameterValue({ version: packedVersion, command: migration.command }, members);
+  return putRecord(api, migrationParameter(migration.vhost), parameterValue(migration, members), outline);
+}
 
 /** Returns the open migrations. Ignores any that were imported with another cluster's definitions. */
 export async function readMigrations(cluster: Cluster): Promise<readonly Migration[]> {

@@ -67,6 +67,7 @@ export interface NodeSettings {
   /** The policies that a new virtual host gets, as an Erlang term. */
   readonly defaultPolicies?: string;
   readonly maxBodyBytes?: number | undefined;
+  readonly maxMessageBytes?: number | undefined;
   /** The running applications that have settings. Unlike the statistics, they include a plugin that was just enabled. */
   readonly applications?: readonly string[];
 }
@@ -297,6 +298,7 @@ export function parseSettings(node: string, environment: string): NodeSettings {
     permitsGlobalQos: permitOf(settings, 'global_qos'),
     defaultPolicies: read('rabbit.default_policies'),
     maxBodyBytes: Number(read('rabbitmq_management.max_http_body_size')) || undefined,
+    maxMessageBytes: Number(read('rabbit.max_message_size')) || undefined,
     applications: [...new Set(settings.map(({ name }) => name.replace(/\..*/, '')))],
   };
 }

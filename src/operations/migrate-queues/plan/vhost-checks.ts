@@ -8,6 +8,7 @@ import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js'
 import { type Change, droppableFeatures, featureOf } from '../../../queues/quorum/settings.js';
 import { limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { lengthLimitsOf, overflowInMove } from '../../../queues/rules/room.js';
+import { oversizedFindings } from '../../../runs/steps/oversized-messages.js';
 import { about, advisingSelection, finding, inVhost } from '../../../runs/vhosts/findings.js';
 import { commandToType } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
@@ -33,6 +34,7 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
         ...expiry(survey, vhost, plan),
         ...windowBlockers(vhost, plan, survey.version),
         ...recordSizeFindings(survey, vhost, plan),
+        ...oversizedFindings(survey.version, survey.settings, [...convertedQueues(plan), ...plan.kept]),
       ],
       'no limit or TTL is in the way',
     ),
@@ -130,8 +132,9 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
     ).map((found): RunFinding => ({ ...found, rule: 'temporary-queues' })),
     ...about(
       'warning',
-      converted.filter(({ message_bytes }) => message_bytes === undefined),
-      'disk and time are underestimated, because the statistics have no message sizes for',
+      // The statistics of a nearly empty queue come and go, and hardly change the estimates.
+      converted.filter(({ message_bytes, messages }) => message_bytes === undefined && (messages ?? 100) >= 100),
+      'the downtime and the disk space may exceed the estimates, because the management statistics do not show the size of the messages in these queues',
     ),
   ];
 }
