@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Fail if the tests would skip the real nodes
         run: unshare --mount --net true && micromamba --version
@@ -61,7 +61,7 @@ jobs:
         name: Run this weekday's seventh of the sweeps
         run: npm ci && npm run test:sweeps -- "$(date +%u)/7"
       - if: failure() && github.event_name == 'schedule'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with: { name: sweeps, path: .cache/sweeps, include-hidden-files: true }
 
   audit:

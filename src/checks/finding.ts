@@ -100,6 +100,7 @@ export type Rule =
   | 'temporary-queues'
   | 'non-durable'
   | 'boot-file'
+  | 'optional-settings'
   | 'global-prefetch'
   | 'celery-prefetch'
   | 'consumed-expiring'

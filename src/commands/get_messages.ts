@@ -64,16 +64,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     const { messageBlocks } = await import('../describe/message-text.js');
     // The terminal has the only copy of a message that was removed.
     const view = (_: unknown, layout: Layout) => messageBlocks(messages, removes || truncate !== undefined, layout);
-    const left = messages.at(-1)?.message_count ?? 0;
-    if (messages.length < count && left > 0) {
-      note(
-        `Warning: the broker returned only ${counted(messages.length, 'message')}, although ${left} more are ready.`,
-      );
-      this.context.note('  It limits one fetch (management.polling_consumer.max_messages and max_payload_bytes).');
-      this.context.note(
-        `  To read more over AMQP: ${commandToType('dump-messages', [args.queue], { vhost, file: 'FILE' })}`,
-      );
-    }
+    this.#warnOfCutAnswer(messages);
     if (messages.length > 0) {
       if (removes) return { ...this.#removed(messages), view };
       await this.#warnOfDeliveryLimit(messages);
@@ -100,6 +91,16 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     const describeLoss = () =>
       `${removal}; ${left > 0 ? `at least ${left}` : `up to ${messages.length}`} could not be printed.`;
     return { kind: 'rows', columns, rows: rows(), streamed: false, describeLoss };
+  }
+
+  #warnOfCutAnswer(messages: readonly Message[]): void {
+    const { args, flags, note } = this.context;
+    const left = messages.at(-1)?.message_count ?? 0;
+    if (messages.length >= flags.count || left === 0) return;
+    const dump = commandToType('dump-messages', [args.queue], { vhost: flags.vhost, file: 'FILE' });
+    note(`Warning: the broker returned only ${counted(messages.length, 'message')}, although the queue has more.`);
+    note('  The settings management.polling_consumer.* limit one fetch over HTTP.');
+    note(`  To read all messages over AMQP: ${dump}`);
   }
 
   async #warnOfDeliveryLimit(messages: readonly Message[]): Promise<void> {

@@ -77,6 +77,7 @@ export const sweepFiles = [
   'hosts/move-vhost/foresight.test.ts',
   'hosts/move-vhost-old.test.ts',
   'hosts/moved-messages.test.ts',
+  'hosts/newest-release/',
   'hosts/named-cluster.test.ts',
   'hosts/plugin-clients.test.ts',
   'hosts/prometheus-alerts.test.ts',

@@ -6,10 +6,12 @@ import type { Member, QueryableMember } from '../../src/cluster/runs/member.js';
 import { hasTarget } from '../../src/machines/packages/package-manager.js';
 import { readMigrations } from '../../src/operations/migrate-queues/plan/record.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
+import { readRecords } from '../../src/operations/move-vhost/record.js';
 import { readRecord, readScript } from '../../src/operations/rolling-restart/restart-record.js';
 import { readManifest } from '../../src/runs/backup-files/backup-directory.js';
 import { verifyBackupParts } from '../../src/runs/backup-files/verify.js';
 import { claimFile, readMachine } from '../../src/runs/install/machine.js';
+import { readClusterLock, readStoredPlan } from '../../src/runs/lock/read-lock.js';
 import { planText } from '../../src/runs/progress/plan-text.js';
 import { unfinishedRun } from '../../src/runs/records/journal.js';
 import { getsPackages } from '../../src/runs/records/plan.js';
@@ -100,6 +102,20 @@ it.each([
   const found = await readMigrations({ api, members: async () => [{ name: 'rabbit@m1' }] } as unknown as Cluster);
   expect(found).toMatchObject([{ way, vhost: 'shop/stored (ü)', queues: [{ name: 'orders', messages: 20 }] }]);
   expect(found[0]?.done.at(-1)).toBe(lastDone);
+});
+
+// These are the records of the migration `replace`, and a made-up move, in the format of version 2.
+it('reads packed records', async () => {
+  const parameters: { name: string }[] = JSON.parse(textOf('../packed-records/global-parameters.json'));
+  const api = fakeApi({
+    'GET global-parameters': parameters,
+    ...Object.fromEntries(parameters.map((one) => [`GET global-parameters/${one.name}`, one])),
+  });
+  const cluster = { api, members: async () => [{ name: 'rabbit@m1' }] } as unknown as Cluster;
+  expect(await readMigrations(cluster)).toMatchObject([{ way: 'in-place', queues: [{ name: 'orders' }] }]);
+  expect(await readRecords(api, ['rabbit@m1'])).toMatchObject([{ counted: [{ name: 'orders', messages: 20 }] }]);
+  const { held } = await readClusterLock(cluster);
+  expect(held && (await readStoredPlan(cluster, held))).toMatchObject({ task: expect.stringContaining('orders') });
 });
 
 /** Commit 85ac811c was killed during these runs. */

@@ -10,14 +10,33 @@ export interface Rollout {
 }
 
 /** Gathers the settings that verdicts advise into one file. Its commands follow the last blocker among them, or else the first warning. */
-export function withSettingsFile(verdicts: readonly Verdict[], rollout: Rollout = {}): readonly Verdict[] {
-  const advising = verdicts.filter(({ settings }) => settings !== undefined);
+export function withSettingsFile(found: readonly Verdict[], rollout: Rollout = {}): readonly Verdict[] {
+  const advising = found.filter((verdict) => verdict.settings !== undefined && !isOptional(verdict));
+  const verdicts = found.map((verdict) =>
+    isOptional(verdict) ? withAdvice(verdict, optionalLines(verdict, found, advising, rollout)) : verdict,
+  );
   const all = [...new Set(advising.flatMap(({ settings = [] }) => settings))].toSorted();
   const last = advising.findLast(({ level }) => level === 'blocker') ?? advising[0];
   if (last === undefined) return verdicts;
   const title = all.length === 1 ? 'To set it:' : `One file has the ${all.length} settings that this plan advises:`;
   const advised = withAdvice(last, lines(title, settingsCommands(all, rollout)));
   return verdicts.map((verdict) => (verdict === last ? advised : verdict));
+}
+
+const isOptional = ({ rule }: Verdict): boolean => rule === 'optional-settings';
+
+/** The operator decides on these settings, so they stay out of the commands for those that the cluster needs. */
+function optionalLines(own: Verdict, all: readonly Verdict[], needed: readonly Verdict[], { command, put }: Rollout) {
+  const settingsIn = (some: readonly Verdict[]) =>
+    [...new Set(some.flatMap(({ settings = [] }) => settings))].toSorted();
+  const adds = put?.endsWith('.conf') === true;
+  const file = adds ? put : fileFor(settingsIn(needed.length > 0 ? needed : all));
+  const install = (put === undefined || adds ? command?.(file) : undefined) ?? restartWith(file);
+  return lines(
+    `In that case, add to the local file ${file}:`,
+    ...settingsIn([own]).map((line) => `  ${line}`),
+    `Then install the file on every node: ${install}`,
+  );
 }
 
 /** Returns the indented commands that write these lines of rabbitmq.conf to a file, and install it. */

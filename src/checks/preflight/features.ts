@@ -187,8 +187,8 @@ async function searchFor(
       found.push(await denied(feature, to, survey, `Logged by ${where}. ${remedy(feature)}`));
     else if (logged.length === 0) unknown.push(feature);
     else {
-      const advice = `If clients still use it, set ${permitKey(feature)} = true on every node first`;
-      found.push(finding('warning', `${feature} was logged by ${where}, and ${to} denies it`, advice));
+      const advice = 'This cluster needs a setting only if a client still uses that feature.';
+      found.push(mayNeedPermits([feature], `${feature} was logged by ${where}, and ${to} denies it`, advice));
     }
   }
   for (const { node, error } of logs.unchecked)
@@ -198,9 +198,17 @@ async function searchFor(
     });
   if (unknown.length === 0) return found;
   const problem = `the broker cannot tell whether clients use ${unknown.join(', ')}, which ${to} denies`;
-  const advice = `Check your clients, or set these keys to true on every node first: ${unknown.map(permitKey).join(', ')}`;
-  return [...found, finding('warning', problem, advice)];
+  const places = logs.unchecked.length === 0 ? 'definitions, connections or logs' : 'definitions or connections';
+  const advice = `rabbitctl found no use in the ${places}, so this cluster needs no setting unless an application uses such a feature only now and then.`;
+  return [...found, mayNeedPermits(unknown, problem, advice)];
 }
+
+/** `withSettingsFile` adds the lines for rabbitmq.conf, and the command that installs them. */
+const mayNeedPermits = (features: readonly string[], problem: string, advice: string): RunFinding => ({
+  ...finding('warning', problem, advice),
+  rule: 'optional-settings',
+  settings: features.map((feature) => `${permitKey(feature)} = true`),
+});
 
 async function searchLog({ member, name, view, probe }: MemberSurvey) {
   const files = view?.find((row) => row.name === name)?.log_files ?? [`/var/log/rabbitmq/${name}.log`];

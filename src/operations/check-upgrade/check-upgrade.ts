@@ -4,7 +4,7 @@ import { findLinkLoss } from '../../checks/preflight/federation.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { becomesDenied } from '../../checks/upgrade/deprecations.js';
 import { gainsFeature } from '../../versions/capabilities.js';
-import { clients, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
+import { clients, confirms, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
 import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.js';
 import { definitions } from './definitions.js';
 import { type Facts, readFacts } from './facts.js';
@@ -27,6 +27,7 @@ const checks = [
   clients,
   oldAddresses,
   globalPrefetch,
+  confirms,
   mirroring,
   path,
   flags,

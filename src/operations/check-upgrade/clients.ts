@@ -12,6 +12,8 @@ import {
 } from '../../checks/upgrade/clients.js';
 import { becomesDenied, levelOfUse, prefetchText } from '../../checks/upgrade/deprecations.js';
 import { finding } from '../../checks/upgrade/findings.js';
+import { findUnconfirmedPublishers } from '../../checks/upgrade/unconfirmed-publishers.js';
+import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { permitKey } from '../../versions/config-settings.js';
@@ -33,6 +35,16 @@ export const clients = needsAllNodes(async ({ api, from, to, hasStatistics }) =>
   const gap = unknown('clients', `the server has no details on ${counted(undescribed, 'connection')}`);
   return orPassed('clients', undescribed > 0 ? [...found, gap] : found);
 });
+
+/** Only a warning: the loss comes with any restart, and not with the new version. */
+export async function confirms({ api }: Facts): Promise<readonly Verdict[]> {
+  try {
+    return (await findUnconfirmedPublishers(api)).map((found) => ({ ...found, check: 'confirms' }));
+  } catch (error) {
+    if (!(error instanceof CheckFailed)) throw error;
+    return [unknown('confirms', `whether clients publish without confirms: ${error.message}`)];
+  }
+}
 
 /** Never passes: newer versions do not report a global prefetch, and older ones only while it is in force. */
 export async function globalPrefetch({ api, from, to, hasStatistics, permitted }: Facts): Promise<readonly Verdict[]> {

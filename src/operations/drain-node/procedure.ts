@@ -10,6 +10,7 @@ import {
   mirrors,
   quorum,
 } from '../../checks/preflight/cluster-health.js';
+import { confirms } from '../../checks/preflight/confirms.js';
 import { stopHookWarning } from '../../checks/preflight/containers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { metadataFiles } from '../../checks/preflight/metadata-files.js';
@@ -166,6 +167,7 @@ const checks: Readonly<Record<string, Check>> = {
   capacity,
   'dead-letters': deadLetters,
   'temporary-queues': temporaryQueues,
+  confirms,
   'metadata-files': metadataFiles,
 };
 

@@ -13,6 +13,7 @@ import {
   unreplicated,
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
+import { confirms } from '../../checks/preflight/confirms.js';
 import { consumersOf } from '../../checks/preflight/consumers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
@@ -55,5 +56,6 @@ export const restartChecks: Readonly<Record<string, Check>> = {
   needrestart,
   'dead-letters': deadLetters,
   'temporary-queues': temporaryQueues,
+  confirms,
   'partition-handling': partitionHandling,
 };

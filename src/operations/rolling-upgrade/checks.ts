@@ -17,6 +17,7 @@ import {
   vhosts,
 } from '../../checks/preflight/cluster-health.js';
 import { compose } from '../../checks/preflight/compose.js';
+import { confirms } from '../../checks/preflight/confirms.js';
 import { consumersOf } from '../../checks/preflight/consumers.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
@@ -67,6 +68,7 @@ export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
   needrestart,
   'dead-letters': deadLetters,
   'temporary-queues': temporaryQueues,
+  confirms,
   'partition-handling': orAllAtOnce(partitionHandling),
   clients,
   'consumer-timeouts': consumerTimeouts,

@@ -8,7 +8,7 @@ import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { commandToType } from '../../text/advice.js';
 
-type Topic = 'Versions' | 'Packages' | 'Time' | 'Outages' | 'Way back' | 'Decisions';
+type Topic = 'Versions' | 'Packages' | 'Time' | 'Outages' | 'Rollback' | 'Questions' | 'Decisions';
 
 /** Each topic has its lines beside it. An empty topic is left out. */
 export const reviewLines = (review: Partial<Record<Topic, readonly (string | false)[]>>): readonly string[] =>
@@ -37,12 +37,14 @@ export function upgradeReview({ options, nodes, members }: Plan): readonly strin
       isFullStop
         ? 'the whole cluster, from the first stop until the nodes have booted'
         : stopsLine(turns.length, members.length),
-      options.khepri && `Khepri comes on at the end. ${khepriStall}`,
+      options.khepri && `The run enables Khepri at its end. ${khepriStall}`,
     ],
-    'Way back': [
-      `until the new ${isErlangOnly(options) ? 'Erlang' : 'version'} first boots on a node. ${backupAdvice()}`,
+    Rollback: [
+      `A node can return to its old packages only until the new ${isErlangOnly(options) ? 'Erlang' : 'version'} has booted on it.`,
+      backupAdvice(),
     ],
-    Decisions: [confirmationLine(options), overridesLine(options)],
+    Questions: [confirmationLine(options)],
+    Decisions: runChoices(options, isFullStop ? 1 : turns.length),
   });
 }
 
@@ -84,13 +86,26 @@ export const stopsLine = (stops: number, members: number): string =>
 export const backupAdvice = (): string => `Take a backup first: ${commandToType('backup', ['DIRECTORY'])}`;
 
 export function confirmationLine({ featureFlags, canary }: RunOptions): string {
-  const flags = {
-    ask: 'the last feature flags have their own question, which --yes answers too',
-    enable: 'the run enables the feature flags for good',
-    leave: 'the feature flags stay as they are',
-  }[featureFlags];
-  return `one confirmation${canary === undefined ? '' : `, and another after ${counted(canary, 'node')}`}; ${flags}`;
+  const asks =
+    featureFlags === 'ask'
+      ? "The run asks before it starts, and before it enables the target's feature flags. --yes answers both."
+      : 'The run asks before it starts. --yes answers that question.';
+  return canary === undefined ? asks : `${asks} Even with --yes, it waits for you after ${counted(canary, 'node')}.`;
 }
 
-export const overridesLine = ({ overrides }: RunOptions): string | false =>
-  overrides.length > 0 && `you accept ${overrides.map((name) => `--allow-${name}`).join(', ')}`;
+/** What the operator can choose for any upgrade: each line says what will happen, and ends with its option. */
+export function runChoices({ featureFlags, canary, overrides, via }: RunOptions, turns: number) {
+  const leave = via === undefined ? 'To leave them off: --feature-flags leave' : undefined;
+  const flags = {
+    ask: `Feature flags cannot be disabled again. ${leave ?? "To enable the target's flags without a question: --feature-flags enable"}`,
+    enable: `The run enables the feature flags, which cannot be undone. ${leave ?? 'To be asked at the end: --feature-flags ask'}`,
+    leave: 'The run enables no feature flags. To enable them: --feature-flags enable',
+  }[featureFlags];
+  return [
+    flags,
+    canary === undefined &&
+      turns > 1 &&
+      'The nodes follow each other at once. To check the first node yourself: --canary 1',
+    overrides.length > 0 && `You have accepted the risks of ${overrides.map((name) => `--allow-${name}`).join(', ')}.`,
+  ];
+}

@@ -4,6 +4,7 @@ import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import { alarms, leaders, membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
+import { confirms } from '../../checks/preflight/confirms.js';
 import { deadLetters } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
@@ -40,6 +41,7 @@ export const allAtOnceChecks: Readonly<Record<string, Check>> = {
   disk: diskOfMachines,
   'node-cleanup': nodeCleanup,
   'dead-letters': deadLetters,
+  confirms,
   clients,
   'consumer-timeouts': consumerTimeouts,
   declarations,

@@ -26,7 +26,7 @@ export function condense(verdicts: readonly Verdict[], { options, members }: Pla
     once.filter(({ rule }) => !(namesTemporary && rule === 'temporary-queues')),
     ({ check, level, minor, unchecked, override, rule }) =>
       level === 'warning' && !minor && !unchecked && !override && rule !== 'non-durable' && topics[check],
-    (group) => (group.length === 1 ? group : [underOneMark(group, members.length)]),
+    (group, topic) => (group.length === 1 ? group : [underOneMark(group, topic, members.length)]),
   );
 }
 
@@ -40,6 +40,14 @@ const topics: Readonly<Record<string, string>> = {
   'dead-letters': 'dead letters',
   limits: 'limits',
   erlang: 'erlang',
+};
+
+const headings: Readonly<Record<string, string>> = {
+  'new behaviour': 'RabbitMQ behaves differently after the upgrade',
+  'no replicas': 'some queues are unavailable while their node is down',
+  'dead letters': 'the upgrade affects dead-lettering',
+  limits: 'limits and TTLs affect the conversion',
+  erlang: 'check the versions of Erlang',
 };
 
 /** Each group takes the place of its first verdict. A verdict without a key stays. */
@@ -57,7 +65,7 @@ function merged(
 }
 
 /** Short advice stays on the line of its warning. A warning names its nodes only if it does not concern all of them. */
-function underOneMark(group: readonly Verdict[], members: number): Verdict {
+function underOneMark(group: readonly Verdict[], topic: string, members: number): Verdict {
   const nodesOf = new Map<string, readonly string[]>();
   for (const verdict of group) {
     const isShort = verdict.separator === undefined && !verdict.advice?.includes('\n');
@@ -67,9 +75,7 @@ function underOneMark(group: readonly Verdict[], members: number): Verdict {
   const lines = [...nodesOf].map(([message, nodes]) =>
     nodes.length === 0 || nodes.length === members ? message : `${nodes.join(', ')}: ${message}`,
   );
-  return {
-    check: [...new Set(group.map(({ check }) => check))].join(', '),
-    level: 'warning',
-    problem: lines.join('\n'),
-  };
+  const items = lines.map((line) => `- ${line.replaceAll('\n', '\n  ')}`);
+  const problem = lines.length === 1 ? lines : [`${headings[topic]}:`, ...items];
+  return { check: topic, level: 'warning', problem: problem.join('\n') };
 }

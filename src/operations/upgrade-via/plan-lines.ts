@@ -16,8 +16,8 @@ import type { Speed } from '../migrate-queues/plan/speed.js';
 import {
   backupAdvice,
   confirmationLine,
-  overridesLine,
   reviewLines,
+  runChoices,
   runSeconds,
   stopsLine,
   timeLine,
@@ -69,8 +69,9 @@ function review(facts: WayFacts): readonly string[] {
       lockOuts(facts),
       `${stopsLine(stops, members)}${khepri < 0 ? '' : `. Step ${khepri + 1} enables Khepri. ${khepriStall}`}`,
     ],
-    'Way back': [`${lastReturn(steps)}. ${backupAdvice()}`],
-    Decisions: [conversionChoices(facts), `${confirmationLine(options)}${openChoices(facts)}`, overridesLine(options)],
+    Rollback: [rollbackLine(steps), backupAdvice()],
+    Questions: [confirmationLine(options)],
+    Decisions: [...conversionChoices(facts), ...runChoices(options, members)],
   });
 }
 
@@ -81,7 +82,7 @@ function secondsOf(step: WayStep, { options, members }: WayFacts): number {
 }
 
 function otherPackages(step: number, changes: readonly PackageChange[] | undefined): string | false {
-  if (changes === undefined) return `those of step ${step} are unknown`;
+  if (changes === undefined) return `the package changes of step ${step} are unknown`;
   const others = changes.filter(({ name, to }) => name !== 'rabbitmq-server' && !(isErlangPackage(name) && to));
   const verbOf = ({ from, to }: PackageChange) => (!to ? 'removes' : from ? 'upgrades' : 'installs');
   const parts = ['upgrades', 'removes', 'installs'].flatMap((verb) => {
@@ -98,44 +99,49 @@ function lockOuts({ steps, options, speed }: WayFacts): string | false {
   const times = migrationsIn(steps)
     .toSorted((one, other) => (other.outageSeconds ?? 0) - (one.outageSeconds ?? 0))
     .map(({ vhost, outageSeconds }) => `${vhost} for about ${duration(outageSeconds ?? 0)}`);
-  const basis = speed?.source === 'measured' ? 'as measured here' : 'at a reference speed; see --measure';
+  const basis =
+    speed?.source === 'measured' ? 'as measured on this cluster' : 'estimated; plan --measure measures this cluster';
   const all = joinFirst(times, options.details ? times.length : 10);
   return (
-    times.length > 0 && `clients are kept out of ${all} (${basis}). They get error 530, and some libraries then give up`
+    times.length > 0 &&
+    `While queues are converted, clients cannot connect to ${all} (${basis}). They get error 530, after which some libraries stop reconnecting.`
   );
 }
 
 /** The plugin, the relaxed check and a restart can be taken back by hand. */
-function lastReturn(steps: readonly WayStep[]): string {
+function rollbackLine(steps: readonly WayStep[]): string {
   const first = steps.findIndex(({ state }) => ['flags', 'migrate', 'policies', 'hop'].includes(state));
   const hop = steps.find((step) => step.state === 'hop');
-  const boot = `${hop?.to} first boots on it`;
+  const number = steps.findIndex(({ state }) => state === 'hop') + 1;
+  const ofNode = `In step ${number}, a node can return to ${hop?.from} only until ${hop?.to} has booted on it.`;
   return steps[first] === hop
-    ? `a node can go back until ${boot}, in step ${first + 1}. No later step can be undone`
-    : `until step ${first + 1} begins; abort undoes no finished step. A node can keep ${hop?.from} until ${boot}`;
+    ? `${ofNode} No later step can be undone.`
+    : `Step ${first + 1} is the first that cannot be undone. abort ends the upgrade, but keeps the finished steps. ${ofNode}`;
 }
 
-function conversionChoices({ options, steps, laterTypes: { classic, quorum } }: WayFacts): string | false {
+/** Each line says what will happen, and ends with the option that changes it. */
+function conversionChoices({ options, steps, verdicts, laterTypes: { classic, quorum } }: WayFacts) {
   const { deliveryLimit = highDeliveryLimit, deadLetterStrategy } = options.conversion ?? {};
   const converts = migrationsIn(steps).length > 0;
-  const choices = [
+  const warns = (rule: Verdict['rule']) => verdicts.some((one) => one.rule === rule);
+  const later = 'queues that are declared afterwards without a type';
+  // The option belongs to the conversion.
+  const change = (text: string) => (options.migrateQueues ? ` ${text}` : '');
+  return [
     classic.length > 0 &&
-      `later queues without a type have no replicas in ${joinNames(classic)} (see --default-queue-type)`,
-    quorum.length > 0 && `later queues without a type are quorum queues in ${joinNames(quorum)}`,
+      `In ${joinNames(classic)}, ${later} have no replicas.${change('To make them quorum queues: --default-queue-type quorum')}`,
+    quorum.length > 0 &&
+      `In ${joinNames(quorum)}, ${later} are quorum queues.${converts ? ' To keep them classic: --default-queue-type classic' : ''}`,
+    warns('consumed-expiring') &&
+      'Expiring queues with consumers stay classic. To convert them too: --default-queue-type quorum',
     converts &&
-      deliveryLimit !== 'default' &&
-      `converted queues get a delivery limit of ${deliveryLimit}, unless they have one`,
-    converts && deadLetterStrategy !== undefined && `they dead-letter ${deadLetterStrategy}`,
-  ].filter(Boolean);
-  return choices.length > 0 && choices.join('; ');
-}
-
-function openChoices({ verdicts }: WayFacts): string {
-  const offers = { 'consumed-expiring': '--default-queue-type', 'at-most-once': '--dead-letter-strategy' };
-  const open = Object.entries(offers).flatMap(([rule, option]) =>
-    verdicts.some((one) => one.rule === rule) ? option : [],
-  );
-  return open.length === 0 ? '' : `. The warnings offer ${open.join(' and ')}`;
+      `Converted queues without a delivery limit get ${deliveryLimit === 'default' ? "the broker's default" : `a limit of ${deliveryLimit}`}. To choose another: --delivery-limit N`,
+    warns('at-most-once') &&
+      "A node's stop can lose the dead letters of converted queues. To prevent that: --dead-letter-strategy at-least-once",
+    converts &&
+      deadLetterStrategy === 'at-least-once' &&
+      'Converted queues keep a dead letter until its target has confirmed it (--dead-letter-strategy at-least-once).',
+  ];
 }
 
 const numbered = (number: string, title: string): string => `  ${`${number}.`.padEnd(3)} ${title}`;

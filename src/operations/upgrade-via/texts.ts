@@ -16,7 +16,9 @@ export const upgradeViaTexts: RunTexts = {
   question: ({ cluster, options, way }) => {
     const outages = way?.steps.filter(({ state }) => state === 'migrate').length ?? 0;
     const closing =
-      outages === 0 ? '' : ` The clients of ${counted(outages, 'virtual host')} will be kept out for a while.`;
+      outages === 0
+        ? ''
+        : ` The clients of ${counted(outages, 'virtual host')} will be disconnected while their queues are converted.`;
     return `Take ${counted(way?.steps.length ?? 0, 'step')} to upgrade ${cluster} to ${options.target}?${closing}`;
   },
 };

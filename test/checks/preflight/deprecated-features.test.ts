@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
 import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
 import { deniedSince } from '../../../src/versions/version-requirements.js';
 import { type Facts, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
@@ -14,9 +15,20 @@ test('says what the broker cannot detect, as a warning if the target denies it',
   expect(await linesOf({}, '4.2.9')).toEqual([expect.stringMatching(/^ok: .*cannot detect global_qos/)]);
   expect(await linesOf(logs(''))).toEqual([
     expect.stringMatching(/^warning: the broker cannot tell whether clients use global_qos.*can stall Celery$/),
-    expect.stringMatching(/^warning: the broker cannot tell .*deprecated_features\.permit\.amqp_address_v1/),
+    expect.stringMatching(/^warning: the broker cannot tell .*amqp_address_v1.*this cluster needs no setting/),
   ]);
   expect((await linesOf({}))[1]).toMatch(/^warning rabbit@mq1: its log was not searched/);
+});
+
+test('a setting that may be needed has its command, and stays out of the file of the needed ones', async () => {
+  const found = await deprecatedFeatures(survey([member('rabbit@mq1', logs(''))]), upgradeTo('4.3.6'));
+  expect(withSettingsFile(found)[1]?.advice).toMatch(
+    /file (90-\w+\.conf):.*\n {2}deprecated_features\.permit\.amqp_address_v1 = true\n.*rolling-restart --put \1$/s,
+  );
+  const needed = { check: 'config', level: 'blocker', problem: 'lacks a', settings: ['a = 1'] } as const;
+  const [, optional, blocker] = withSettingsFile([...found, needed]);
+  expect(optional?.advice).toContain('file 90-a.conf');
+  expect(blocker?.advice).toMatch(/^To set it:\n.*a = 1.*\n.*--put 90-a\.conf$/);
 });
 
 test('a recent log entry blocks, and an old one warns', async () => {

@@ -51,9 +51,10 @@ it.each([
   'RabbitMQ 3.13.7 → 4.2.5; Erlang 26.2 → 27.3',
   'step 5 also upgrades libc6; removes erlang-old; installs libnew',
   'about 14 min',
-  'kept out of b for about 10 min 00 s, a for about 3.0 s (at a reference speed',
-  'until step 2 begins',
-  'no replicas in a',
+  'cannot connect to b for about 10 min 00 s, a for about 3.0 s (estimated',
+  'Step 2 is the first that cannot be undone',
+  'In a, queues that are declared afterwards without a type have no replicas. To make them quorum queues: --default-queue-type quorum',
+  'To choose another: --delivery-limit N',
   '2-3. convert the mirrored queues: 2 in a, 9 in b',
   'deletes ha (in a, b)',
 ])('the plan says: %s', (text) => {
@@ -62,7 +63,7 @@ it.each([
 
 it('unknown packages, and a first step that is a hop, have their own words', () => {
   expect(textOf({ steps: [hop], changes: [undefined] })).toMatch(
-    /step 1 are unknown.*until 4.2.5 first boots on it, in step 1/s,
+    /step 1 are unknown.*In step 1, a node can return to 3.13.7 only until 4.2.5 has booted/s,
   );
 });
 
@@ -90,7 +91,7 @@ it('the warnings of a topic share one mark, and keep their words and nodes', () 
     { check: 'path', level: 'blocker', problem: 'unsupported' },
   ];
   expect(verdictLines(condense(verdicts, plan))).toEqual([
-    'warning: for 4.2.5, a limit\neverywhere\nrabbit@mq2: only here',
+    'warning: RabbitMQ behaves differently after the upgrade:\n- for 4.2.5, a limit\n- everywhere\n- rabbit@mq2: only here',
     'blocker: unsupported',
   ]);
   expect(condense(verdicts, { ...plan, options: { ...options, details: true } })).toEqual(verdicts);

@@ -27,10 +27,17 @@ vi.mock('../../../src/checks/survey/take-survey.js', async (original) => {
 
 const offered = ['3.11.10', '3.11.28', '3.12.13', '3.13.2', '3.13.7', '4.0.9', '4.2.5', '4.3.6'];
 
+it('leaves out 4.3 between 4.2 and 4.4', () => {
+  expect(versionsBetween(['3.13.7'], '4.4.1', offered)).toEqual(['4.2.5']);
+  expect(versionsBetween(['4.2.5'], '4.4.1', offered)).toEqual([]);
+  // A hop to 4.3 that has begun is finished first.
+  expect(versionsBetween(['4.2.5', '4.3.6'], '4.4.1', offered)).toEqual(['4.3.6']);
+});
+
 it.each([
-  ['3.11.10', ['3.11.28', '3.12.13', '3.13.7', '4.2.5', '4.3.6', '4.4.0']],
-  ['4.0.5', ['4.2.5', '4.3.6', '4.4.0']],
-  ['4.3.0', ['4.4.0']],
+  ['3.11.10', ['3.11.28', '3.12.13', '3.13.7', '4.2.5', '4.4.1']],
+  ['4.0.5', ['4.2.5', '4.4.1']],
+  ['4.3.0', ['4.4.1']],
   ['4.4.0', []],
   ['4.98.0', []],
 ])('leads from %s to an unknown series through all known hops', (from, between) => {

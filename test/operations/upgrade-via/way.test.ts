@@ -262,7 +262,7 @@ describe('a run', () => {
     const scene = openMirrored();
     const questions: string[] = [];
     const { code } = await scene.use('run', { answers: (question) => questions.push(question) > 0 });
-    expect([code, questions]).toEqual([0, [expect.stringMatching(/7 steps.*1 virtual host will be kept out/)]]);
+    expect([code, questions]).toEqual([0, [expect.stringMatching(/7 steps.*1 virtual host will be disconnected/)]]);
     expect(milestones(scene)).toEqual(wholeWay.toSpliced(2, 0, 'converted on 3.13.7'));
     expect(scene.world.story.filter((line) => line.includes('enable rabbitmq_shovel'))).toHaveLength(3);
     expect(scene.world.policies.get('ha')).toMatchObject({

@@ -38,10 +38,10 @@ export function recordSizeFindings(
   ).map(advisingSelection);
 }
 
-/** Stands for `counted`, `held` and the lists of names. Packed, they are no longer a small part of the record. */
+/** Stands for `counted`, which `held` mostly repeats, and for the lists of names. Packed, they are no longer a small part of the record. */
 const notesInPlace = (queues: readonly { readonly name: string }[]) => [
   queues.map((_, index) => someCount(index)),
-  queues.map(({ name }, index) => [name, someCount(queues.length + index)]),
+  queues.map(({ name }) => name),
 ];
 
 /** Stands for the entries of one queue in `buffered` and `expected`. */

@@ -8,8 +8,8 @@ import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js'
 import { type Change, droppableFeatures, featureOf } from '../../../queues/quorum/settings.js';
 import { limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { lengthLimitsOf, overflowInMove } from '../../../queues/rules/room.js';
-import { oversizedFindings } from '../../../runs/steps/oversized-messages.js';
 import { about, advisingSelection, finding, inVhost } from '../../../runs/vhosts/findings.js';
+import { oversizedFindings } from '../../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { clientFindings } from './client-checks.js';

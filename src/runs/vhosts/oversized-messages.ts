@@ -2,7 +2,7 @@ import { joinNames } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { sizeText } from '../vhosts/node-room.js';
+import { sizeText } from './node-room.js';
 
 interface Backlog {
   readonly name: string;

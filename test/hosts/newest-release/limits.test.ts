@@ -1,0 +1,137 @@
+// No package of 4.4 is available to the lab, so a proxy adds its limits to real nodes of 4.3.
+
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Lab } from '../../lab/lab.js';
+import type { LabHost } from '../../lab/lab-host.js';
+import { withOwnLab } from '../../lab/with-own-lab.js';
+import { enablePlugins } from '../migration/scene.js';
+import { Broker } from '../move-vhost/broker.js';
+import { Operator } from '../operator.js';
+import { newestReleaseBefore } from './proxy.js';
+
+/** Long names reach the limit with few queues. */
+const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `q${index}.`.padEnd(240, 'x'));
+
+async function open(name: string, lab: Lab, vhost: string) {
+  const broker = new Broker(name, lab, lab.hosts[0] as LabHost, vhost);
+  await broker.create();
+  onTestFinished(() => broker.remove());
+  const writes: string[] = [];
+  const kill: { child?: ChildProcess; after?: RegExp } = {};
+  const { url, refusals } = await newestReleaseBefore(broker.host.address, (write) => {
+    writes.push(write);
+    if (kill.after?.test(write)) kill.child?.kill('SIGKILL');
+  });
+  const entry = broker.configEntry().replace(/http:\/\/[^"]+/, url);
+  const packedNames = () =>
+    new Set(writes.flatMap((write) => /global-parameters\/rabbitctl_([a-z]+).*"packed":/.exec(write)?.[1] ?? []));
+  return { broker, entry, refusals, kill, packedNames };
+}
+
+function operatorOf(config: string) {
+  const operator = new Operator(config);
+  onTestFinished(() => operator.leave());
+  const type = async (line: string, code = 0) => {
+    const ran = await operator.runAs({ deadline: 300 }, ...line.split(' '));
+    expect(ran.code, `${line}\n${ran.stdout}${ran.stderr}`).toBe(code);
+    return ran.stdout + ran.stderr;
+  };
+  return { operator, type };
+}
+
+const fillEach = (broker: Broker, names: readonly string[]) =>
+  broker.use(async (channel) => {
+    for (const name of names) {
+      await channel.assertQueue(name);
+      await channel.bindQueue(name, 'amq.direct', name);
+      channel.publish('amq.direct', name, Buffer.from('7'), { persistent: true });
+    }
+  });
+
+const countsOf = (broker: Broker, names: readonly string[]) =>
+  broker.use(async (channel) => {
+    const counts = new Set<number>();
+    for (const name of names) counts.add((await channel.checkQueue(name)).messageCount);
+    return [...counts];
+  });
+
+withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nra' }, 'the limits of 4.4.1', (lab) => {
+  beforeAll(() => enablePlugins(lab()));
+
+  test('a policymaker is stopped before any shovel, and told the next step', async () => {
+    const { broker, entry, refusals } = await open('blue', lab(), 'shovels');
+    await broker.fill('dead', 1200);
+    await broker.fill('orders', 0);
+    await broker.ask('PUT', 'users/V', { password: 'secret', tags: 'policymaker' });
+    await broker.ask('PUT', `permissions/V/${lab().username}`, { configure: '.*', write: '.*', read: '.*' });
+    const own = operatorOf(entry.replace(/username = .* }/, 'username = "shovels", password = "secret" }'));
+    const move = '-C blue move-messages dead --to orders -p shovels --yes';
+    expect(await own.type(move, 69)).toContain('lacks the tag administrator');
+    expect(refusals).toEqual([]);
+
+    const declare = '-C blue declare_shovel own -p shovels --source-queue orders --destination-queue archive';
+    const [, options = ''] = /(--source-uri \S+ --source-password-file) FILE/.exec(await own.type(declare, 65)) ?? [];
+    const file = join(own.operator.home, 'password');
+    writeFileSync(file, 'secret', { mode: 0o600 });
+    await own.type(`${declare} ${options} ${file} ${options.replaceAll('source', 'destination')} ${file}`);
+
+    const { type } = operatorOf(entry);
+    expect(await type('-C blue get_messages dead -p shovels --count 1100')).toContain('only 1000 messages');
+    await type(move);
+    await expect.poll(() => countsOf(broker, ['archive']), { timeout: 30_000 }).toEqual([1200]);
+    await broker.ask('DELETE', 'parameters/shovel/V/own');
+  });
+
+  test('a message above max_message_size blocks the shovels of a move and a migration', async () => {
+    const { broker, entry } = await open('blue', lab(), 'large');
+    await broker.ask('PUT', `permissions/V/${lab().username}`, { configure: '.*', write: '.*', read: '.*' });
+    await broker.fill('dead', 0);
+    await broker.fill('orders', 0);
+    await broker.use((channel) => channel.sendToQueue('dead', Buffer.alloc(2 ** 21), { persistent: true }));
+    const setLimit = (bytes: number) =>
+      broker.host.run(['rabbitmqctl', 'eval', `application:set_env(rabbit, max_message_size, ${bytes}).`]);
+    await setLimit(2 ** 20);
+    onTestFinished(async () => void (await setLimit(2 ** 24)));
+    await expect
+      .poll(() => broker.ask('GET', 'queues/V/dead'), { timeout: 30_000 })
+      .toMatchObject({ message_bytes: 2 ** 21 });
+    const { type } = operatorOf(entry);
+    for (const line of ['move-messages plan dead --to orders', 'migrate-queues plan'])
+      expect(await type(`-C blue ${line} -p large`, 69)).toContain('these queues hold such messages: dead');
+  });
+
+  test('another machine finishes a migration whose plan and record are packed', { timeout: 600_000 }, async () => {
+    const { broker, entry, refusals, kill, packedNames } = await open('blue', lab(), 'many');
+    const names = namesOf(200);
+    await fillEach(broker, names);
+    const child = operatorOf(entry).operator.start(...'-C blue migrate-queues run -p many --yes'.split(' '));
+    Object.assign(kill, { child, after: /"state":"move-out"/ });
+    const [[, signal], ...output] = await Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]);
+    expect(signal, output.join('')).toBe('SIGKILL');
+    const { type } = operatorOf(entry);
+    expect(await type('-C blue migrate-queues status')).toContain('many');
+    await type('-C blue migrate-queues resume --take-over --yes');
+    expect([refusals, packedNames()]).toEqual([[], new Set(['plan', 'migration'])]);
+    expect(await broker.ask('GET', `queues/V/${names[0]}`)).toMatchObject({ type: 'quorum' });
+    await expect.poll(() => countsOf(broker, names), { timeout: 30_000 }).toEqual([1]);
+    expect(await broker.leftovers()).toEqual([]);
+  });
+
+  withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nrb' }, 'with a second cluster', (other) => {
+    test('move-vhost packs its counts', { timeout: 600_000 }, async () => {
+      const [blue, green] = [await open('blue', lab(), 'moving'), await open('green', other(), 'moving')];
+      const names = namesOf(460);
+      await fillEach(blue.broker, names);
+      await green.broker.remove();
+      const urls = `--amqp-url amqp://${blue.broker.host.address} --to-amqp-url amqp://${green.broker.host.address}`;
+      await operatorOf(blue.entry + green.entry).type(`-C blue move-vhost -p moving --to green --yes ${urls}`);
+      expect([blue.refusals, green.refusals, blue.packedNames()]).toEqual([[], [], new Set(['vhost'])]);
+      expect(await countsOf(green.broker, names)).toEqual([1]);
+    });
+  });
+});
