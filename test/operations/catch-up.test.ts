@@ -16,15 +16,21 @@ const simulated = await vi.importActual<typeof import('./simulation/own-tools.js
 
 type Answer = ReturnType<typeof runOwnTool>;
 
-/** Restarts one node. `measure` may replace the answers of the measurement. Returns what `await-catchup` did. */
-async function restart(measure: (scene: Scene) => Answer | undefined, overrides: 'unavailable-queues'[] = []) {
+/**
+ * Restarts one node. With `measure`, the question after the boot learns nothing about the replicas, and `measure` may replace
+ * the answers of the later measurement. Returns what `await-catchup` did.
+ */
+async function restart(measure?: (scene: Scene) => Answer | undefined, overrides: 'unavailable-queues'[] = []) {
   const scene = openScene({ options: { kind: 'restart', nodes: ['rabbit@mq3'], overrides } });
   onTestFinished(() => scene.end());
   const tools: string[] = [];
   vi.mocked(runOwnTool).mockImplementation((world, node, tool, words, input) => {
     const state = scene.events.findLast(({ event }) => event === 'state');
     if (state?.event === 'state' && state.state === 'await-catchup') tools.push(tool);
-    const replaced = words.some((word) => word.includes('replicas_compared')) ? measure(scene) : undefined;
+    if (!measure) node.caughtUpAt = 0;
+    if (measure && words.some((word) => word.includes('plugins_file')))
+      return simulated.runOwnTool(world, node, tool, ['eval', 'plugins_file']);
+    const replaced = words.some((word) => word.includes('replicas_compared')) ? measure?.(scene) : undefined;
     return replaced ?? simulated.runOwnTool(world, node, tool, words, input);
   });
   expect(await scene.use('run')).toMatchObject({ code: 0 });
@@ -35,7 +41,11 @@ async function restart(measure: (scene: Scene) => Answer | undefined, overrides:
   return { tools, reasons, seconds: done?.event === 'state-done' ? done.seconds : Number.NaN };
 }
 
-it('starts one node tool if the replicas have caught up', async () => {
+it('asks nothing more if the replicas had caught up after the boot', async () => {
+  expect((await restart()).tools).toEqual([]);
+});
+
+it('starts one node tool if they have caught up since', async () => {
   expect((await restart(() => undefined)).tools).toEqual(['rabbitmqctl']);
 });
 

@@ -194,16 +194,24 @@ async function metadataStoreProblem(member: NamedNode): Promise<string | undefin
 
 /**
  * Returns the problem that this member sees in Khepri's Raft group; undefined if the group has one leader and includes
- * every member. Throws the node tool's errors (`rabbitmq-diagnostics metadata_store_status`).
+ * every member. Asks the node tool, unless the members' Raft states are `known`, and throws its errors.
  */
-export async function metadataGroupProblem(via: NamedNode, members: readonly string[]): Promise<string | undefined> {
-  const { json } = await askNodeToolOrThrow(via, 'rabbitmq-diagnostics', 'metadata_store_status');
-  const rows = Object.values(json).map(asRecord);
-  const states = new Map(rows.map((row) => [String(row['Node Name']), String(row['Raft State'])]));
+export async function metadataGroupProblem(
+  via: NamedNode,
+  members: readonly string[],
+  known?: ReadonlyMap<string, string>,
+): Promise<string | undefined> {
+  const states = known ?? (await readMetadataStates(via));
   const leaders = [...states.values()].filter((state) => state === 'leader').length;
   if (leaders !== 1) return leaders === 0 ? 'it has no leader' : `it has ${leaders} leaders`;
   const missing = members.filter((name) => !states.has(name));
   if (missing.length > 0) return `${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} not in its group`;
   const out = [...states].filter(([, state]) => state !== 'leader' && state !== 'follower');
   return out.length === 0 ? undefined : out.map(([name, state]) => `${name} is ${state}`).join(', ');
+}
+
+async function readMetadataStates(via: NamedNode): Promise<ReadonlyMap<string, string>> {
+  const { json } = await askNodeToolOrThrow(via, 'rabbitmq-diagnostics', 'metadata_store_status');
+  const rows = Object.values(json).map(asRecord);
+  return new Map(rows.map((row) => [String(row['Node Name']), String(row['Raft State'])]));
 }

@@ -15,10 +15,16 @@ export interface NodePlugins extends PluginsAndListeners {
   readonly running: readonly string[];
   /** The path of enabled_plugins. */
   readonly file: string;
+  /** All that the node has printed. */
+  readonly stdout: string;
 }
 
-/** Asks the broker itself, because the statistics lag and may be off. Throws CheckFailed and the errors of `Node.tool`. */
-export async function readNodePlugins({ name, node }: QueryableMember): Promise<NodePlugins> {
+/**
+ * Asks the broker itself, because the statistics lag and may be off. `beside` is another Erlang question for the same call,
+ * which prints its answer. If it fails or takes 20 s, it just prints no more. Throws CheckFailed and the errors of `Node.tool`.
+ */
+export async function readNodePlugins({ name, node }: QueryableMember, beside?: string): Promise<NodePlugins> {
+  const expression = `${beside === undefined ? '' : isolated(beside)}${question}`.trim().replace(/\n\s*/g, ' ');
   const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], { deadline: 60_000 });
   requireConnection(node.name, { code, stderr });
   const values = (key: string) => [...new Set(stdout.match(new RegExp(`(?<=^${key} ).+$`, 'gm')))].sort();
@@ -29,8 +35,12 @@ export async function readNodePlugins({ name, node }: QueryableMember): Promise<
   // A broker still lists the WebSocket listener of a plugin that was disabled since its boot.
   const isClosed = (owner: string) => /^web_(mqtt|stomp)$/.test(owner) && !running.includes(`rabbitmq_${owner}`);
   const listeners = values('listener').filter((listener) => !isClosed(ownerOfListener(listener)));
-  return { plugins: values('plugin'), listeners, running, file };
+  return { plugins: values('plugin'), listeners, running, file, stdout };
 }
+
+const isolated = (expressions: string): string => `
+  {Beside, Ended} = spawn_monitor(fun() -> catch begin ${expressions.trim().replace(/\.$/, '')} end end),
+  receive {'DOWN', Ended, _, _, _} -> ok after 20000 -> exit(Beside, kill) end,`;
 
 /** `web_mqtt` for `https/web-mqtt:15676`, `mqtt` for `mqtt/ssl:8883`. */
 export function ownerOfListener(listener: string): string {
@@ -39,7 +49,7 @@ export function ownerOfListener(listener: string): string {
 }
 
 /** A plugin that the file no longer lists counts too: the next boot drops it. Libraries differ between versions. */
-const expression = `
+const question = `
   Running = [App || {App, _, _} <- application:which_applications(30000)],
   {ok, File} = application:get_env(rabbit, enabled_plugins_file),
   Listed = rabbit_plugins:read_enabled(File),
@@ -49,6 +59,4 @@ const expression = `
     lists:member(P, Listed) orelse (lists:prefix("rabbitmq_", atom_to_list(P)) andalso not lists:member(P, Needed))],
   [io:format("listener ~s:~w~n", [element(3, L), element(6, L)]) || L <- rabbit_networking:node_listeners(node()),
     element(3, L) =/= clustering],
-  io:format("plugins_file ~ts~n", [File]).`
-  .trim()
-  .replace(/\n\s*/g, ' ');
+  io:format("plugins_file ~ts~n", [File]).`;

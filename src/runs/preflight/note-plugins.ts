@@ -1,5 +1,6 @@
 import { eachMember, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { type PluginsAndListeners, readNodePlugins } from '../../checks/survey/node-plugins.js';
+import type { PluginsAndListeners } from '../../checks/survey/node-plugins.js';
+import { askForPlan } from '../../checks/survey/plan-questions.js';
 import type { MemberSurvey } from '../../checks/survey/survey.js';
 import type { RunKind } from '../../cluster/runs/run-kind.js';
 
@@ -11,9 +12,9 @@ export async function notePlugins(
   kind: RunKind,
 ): Promise<{ readonly had: ReadonlyMap<string, PluginsAndListeners>; readonly verdicts: readonly Verdict[] }> {
   const had = new Map<string, PluginsAndListeners>();
-  const { found } = await eachMember(restartingKinds.includes(kind) ? turns : [], async ({ name, member }) => {
-    const { plugins, listeners } = await readNodePlugins(member);
-    had.set(name, { plugins, listeners });
+  const { found } = await eachMember(restartingKinds.includes(kind) ? turns : [], async (surveyed) => {
+    const { plugins, listeners } = await askForPlan(surveyed);
+    had.set(surveyed.name, { plugins, listeners });
     return [];
   });
   const blockers = found.map((finding) => ({ ...finding, override: 'lost-plugins' as const }));

@@ -1,4 +1,4 @@
-import { ownerOfListener, type PluginsAndListeners, readNodePlugins } from '../../checks/survey/node-plugins.js';
+import { ownerOfListener, type PluginsAndListeners } from '../../checks/survey/node-plugins.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import { commandToType } from '../../text/advice.js';
@@ -6,6 +6,7 @@ import { pluginChangesBetween } from '../../versions/config-rules.js';
 import { isAccepted } from '../engine/consent.js';
 import type { NodeContext, Step } from '../engine/node-turn.js';
 import type { NodePlan } from '../records/plan.js';
+import { askAfterBoot } from './after-boot.js';
 
 /** Pauses if the node lacks a plugin or a listener that it had in the plan. The state appears only if they differ or are unknown. */
 export const comparePlugins: Step = {
@@ -17,10 +18,12 @@ export const comparePlugins: Step = {
     const loss = await awaitLoss(context);
     if (loss === 'none') return;
     if (loss === 'not in the plan')
-      return context.warn('its plugins and listeners were not compared: the plan does not have those from before');
+      return context.warn(
+        'its plugins and listeners were not compared: the plan has no record of them from before the restart',
+      );
     const consent = { override: 'lost-plugins', findings: [loss.finding ?? loss.message] };
     if (!isAccepted(engine, consent)) {
-      const accept = { ...consent, lead: 'To accept that for this node' };
+      const accept = { ...consent, lead: 'To continue with this node as it is' };
       throw new CheckFailed(loss.message, { node: member.name, hint: loss.hint ?? '', accept });
     }
     engine.emit({ event: 'override', ...consent, message: `the run continues, although ${loss.message}` });
@@ -48,10 +51,11 @@ async function awaitLoss(context: NodeContext): Promise<Loss> {
   }
 }
 
-async function findLoss({ member, plan }: NodeContext): Promise<Loss> {
+async function findLoss(context: NodeContext): Promise<Loss> {
+  const { member, plan } = context;
   if (plan.had === undefined) return 'not in the plan';
   const expected = withoutForeseen(plan.had, plan);
-  const now = await readNodePlugins(member);
+  const now = await askAfterBoot(context);
   const plugins = expected.plugins.filter((plugin) => !now.running.includes(plugin));
   const listeners = expected.listeners.filter((listener) => !now.listeners.includes(listener));
   const lost = [...named('plugin', plugins), ...named('listener', listeners)];

@@ -24,6 +24,7 @@ import { isRetryableAfterStart, type PollAnswer, type Remaining } from '../engin
 import { revive } from '../steps/drain.js';
 import { mirrorSynchroniser } from '../steps/replicas.js';
 import { reconnectConsumers } from '../steps/watch-consumers.js';
+import { hasJustCaughtUp, isFullStop, needsReplicas } from './after-boot.js';
 import { awaitPositions } from './await-positions.js';
 import { withEmptyNodeCheck } from './stop-and-start.js';
 
@@ -46,7 +47,7 @@ export async function assertNoDowngrade({ member, plan, engine }: NodeContext): 
   const downgrade = (from: string, to: string) =>
     new CheckFailed(`${member.name} has ${from}, and this run would install ${to}: a downgrade`, {
       node: member.name,
-      hint: 'The cluster is already past the target of this run. Abort the run.',
+      hint: 'The node has been upgraded beyond the target version of this run. Abort the run.',
     });
   if (compareVersions(rabbitmq, rabbitVersion(plan.candidate)) > 0) throw downgrade(version, plan.candidate);
   const [present, planned] = [erlangRuntime(packages), erlangRuntime(plan.erlang ?? [])];
@@ -184,7 +185,7 @@ export async function problemOf({ members }: Engine): Promise<RejoinProblem | un
   }
   for (const { of, views } of answers) {
     const names = namesOf(views);
-    if (names !== all) return { message: `${of} counts ${names} as members` };
+    if (names !== all) return { message: `${of} lists other members than expected: ${names}` };
     const unhealthy = views.find(
       ({ running, drained, partitions }) => !running || drained === true || Boolean(partitions?.length),
     );
@@ -210,12 +211,12 @@ export const awaitCatchup: Step = {
   state: 'await-catchup',
   isDone: () => false,
   perform: async (context) => {
-    const { engine, member, peers, wait } = context;
+    const { member, wait } = context;
     const whyBehind = mirrorSynchroniser(context);
     const ask = () => hasCaughtUp(context, whyBehind);
     await wait(ask, { every: 1000, times: catchupPolls - 1 });
     // A start of the node tool takes far longer than a poll, so the measurement also asks about the initial sync.
-    const isSynchronised = peers.length > 0 && !isFullStop(engine) && (await awaitPositions(context));
+    const isSynchronised = needsReplicas(context) && (hasJustCaughtUp(context) || (await awaitPositions(context)));
     if (!isSynchronised)
       await wait(async () => !(await initialSyncPending(member)) || 'new replicas are still synchronising');
     if ((await ask().catch(asUnknown)) !== true) await wait(ask, { every: 1000, times: catchupPolls });
@@ -223,9 +224,6 @@ export const awaitCatchup: Step = {
 };
 
 const catchupPolls = 3;
-
-/** After a full stop no further node stops, so no step depends on the replicas or mirrors. */
-const isFullStop = ({ plan }: Engine): boolean => plan.options.kind === 'upgrade-all-at-once';
 
 async function hasCaughtUp(
   context: NodeContext,

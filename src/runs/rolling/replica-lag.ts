@@ -26,8 +26,7 @@ export interface ReplicaComparison {
  * and CheckFailed, also if the node knows of fewer replicas than `expected`.
  */
 export async function compareReplicas(node: ToolNode, expected = 0): Promise<ReplicaComparison> {
-  const expression = script('runs/rolling/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
-  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], {
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', replicaQuestion()], {
     quiet: true,
     deadline: 120_000,
   });
@@ -40,6 +39,14 @@ export async function compareReplicas(node: ToolNode, expected = 0): Promise<Rep
   const compared = Number(/^compared (\d+)$/m.exec(stdout)?.[1] ?? 0);
   if (compared < expected)
     throw new CheckFailed(`${node.name} knows only ${compared} of its ${expected} replicas`, { node: node.name });
+  return comparisonIn(stdout);
+}
+
+export const replicaQuestion = (): string =>
+  script('runs/rolling/scripts/replica-lag.erl').replace(/\n\s*/g, ' ').trim();
+
+/** Reads the answer to `replicaQuestion`. The line about the initial sync follows the replicas, so it shows that none is missing. */
+export function comparisonIn(stdout: string): ReplicaComparison {
   const lines = [...stdout.matchAll(/^behind (\S+) (\S+) (\S+) (\S+)$/gm)];
   const lagging = lines.map(([, module, key = '', position, target]): LaggingReplica => {
     const [vhost = '', name = ''] = Buffer.from(key, 'base64')

@@ -41,7 +41,7 @@ export function runOwnTool(
       return json({ result: 'ok' });
     case 'eval':
       if (words.some((word) => word.includes('quorum_relaxed_checks'))) machineOf(node).relaxedBroker = node.broker;
-      if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node);
+      if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node, words.join(' '));
       if (words.some((word) => word.includes('rabbit_amqqueue:delete('))) return deleteQueues(world, words.join(' '));
       if (words.some((word) => word.includes('repair_amqqueue_nodes, [Vhost'))) return repairRecords(world);
       if (words.some((word) => word.includes('calls_made'))) return makeCalls(world, words.join(' '));
@@ -84,7 +84,9 @@ export function runOwnTool(
   }
 }
 
-function pluginsAndListeners({ plugins }: World, { lacks = [] }: SimulatedNode): Partial<Output> {
+function pluginsAndListeners(world: World, node: SimulatedNode, question: string): Partial<Output> {
+  const [{ plugins }, { lacks = [] }] = [world, node];
+  const beside = question.includes('replicas_compared') ? laggingReplicas(world, node) : '';
   if (lacks === 'the answer') return { code: 75, stderr: 'Error: timeout' };
   const running = plugins.filter((name) => !lacks.includes(name));
   const lines = [
@@ -93,7 +95,7 @@ function pluginsAndListeners({ plugins }: World, { lacks = [] }: SimulatedNode):
       .filter((name) => !lacks.includes(name))
       .map((name) => `listener ${name}`),
   ];
-  return { stdout: `${lines.join('\n')}\nplugins_file /etc/rabbitmq/enabled_plugins\nok\n` };
+  return { stdout: `${beside}${lines.join('\n')}\nplugins_file /etc/rabbitmq/enabled_plugins\nok\n` };
 }
 
 function replicaAnswers(world: World): string {
