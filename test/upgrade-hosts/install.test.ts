@@ -54,7 +54,7 @@ for (const suite of ['trixie', 'bullseye', 'bookworm', 'forky']) {
         { standing: 'half-way', problem: 'installed, not configured yet' },
         { standing: 'to-do' },
       ]);
-      await expectBlocked(create, 'is installing its machine');
+      await expectBlocked(create, 'is installing RabbitMQ on its machine');
       const aborted = await operator.run('create-cluster', 'abort', '--yes');
       expect(aborted.code, toldBy(aborted)).toBe(76);
       expect(await shell(first, 'systemctl is-enabled rabbitmq-server; ls /var/lib/rabbitmq/mnesia')).toBe(

@@ -136,7 +136,7 @@ log.syslog.ip = ${peer.address}`,
     await shellOn(host, 'ln -s /bin/false /usr/local/bin/unshare');
     expect(await plan()).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('there will be no trial: the machine provides no private network'),
+      stdout: expect.stringContaining('there will be no trial boot: the machine provides no private network'),
     });
   });
 

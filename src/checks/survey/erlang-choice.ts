@@ -163,7 +163,7 @@ async function withRuntime(request: ErlangRequest, runtime: Package, offers: rea
   if (server !== undefined && server.to !== request.candidate) {
     throw new CheckFailed(
       `Erlang ${runtime.version} would displace rabbitmq-server ${request.candidate} on ${request.host}`,
-      { hint: 'Specify a version with --erlang that this package accepts.' },
+      { hint: 'Use --erlang to choose an Erlang version that this package accepts.' },
     );
   }
   return { erlang: distinctPackages([...named, ...incomingErlang(changes)]), changes };

@@ -155,7 +155,7 @@ export function uncleanStop({ result, killed, boot, unit = brokerUnit }: BrokerP
 }
 
 export const unverifiedMessage =
-  'cannot check whether its broker runs: its machine does not show it, and neither HTTP nor the node tool reports on it';
+  'cannot check whether its broker runs: no process or service of it was found on its machine, and neither HTTP nor the node tool answers';
 
 export const stopScript = script('machines/broker/scripts/stop-broker.sh');
 

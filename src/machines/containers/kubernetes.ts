@@ -28,7 +28,7 @@ export const kubernetes: ContainerEngine = {
       ['Correct the cause. Kubernetes then starts it.'] as const,
       ...(isReplaced ? [[replace, ['delete', 'pod', name]] as const] : []),
     ];
-    const stopped = [['Kubernetes starts its pod. See what keeps it down', describe]] as const;
+    const stopped = [['Kubernetes starts the pod by itself. To see why it is still down', describe]] as const;
     return {
       starting: [['Wait for it. See its events', describe]],
       blocked: [['See its events', describe], ...correct],

@@ -35,7 +35,8 @@ export const hookStopped: Step<RestartFacts> = {
       for (const line of lines.filter(Boolean).slice(-10)) context.note(line);
     }
     const changed = await checkPackages(context);
-    if (changed !== undefined) context.warn(`the packages have changed despite the hold: ${changed}`);
+    if (changed !== undefined)
+      context.warn(`packages have changed although the run held them at their versions: ${changed}`);
   },
 };
 

@@ -80,7 +80,10 @@ async function lookAhead(
     options.ifNeeded ? restartReasons(surveyed, options) : undefined,
   ]);
   const differs = settings !== undefined && !settings.isSame;
-  return { settings, reasons: changes && [...(differs ? ['it does not have the file of --put'] : []), ...changes] };
+  return {
+    settings,
+    reasons: changes && [...(differs ? ['it does not have the file given with --put'] : []), ...changes],
+  };
 }
 
 /** Nodes with the same lines share them. The first line is their headline. */
@@ -99,7 +102,7 @@ export function linesByNodes(
 export const machine: Check = (survey, options) => {
   if (!changesMachines(options)) return [];
   const problem =
-    'systemd does not run its broker, or the login has no root. --put, --hook-stopped and --reboot need both';
+    '--put, --hook-stopped and --reboot need a broker that systemd runs and a login with root access, but this node lacks one of them';
   // `reach` refuses the main program of a container.
   const turns = pendingMembers(survey, options).filter(({ probe }) => probe?.runner !== 'container');
   if (turns.length === 0) return [];

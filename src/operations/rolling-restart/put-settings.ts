@@ -105,7 +105,7 @@ async function returnToService(context: NodeContext, failure: CliError): Promise
     }
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Locked || engine.signal.aborted) throw error;
-    return result(`Its return to the previous settings failed too: ${hide(errorWithHint(error))}`, false);
+    return result(`The rollback to the previous settings failed too: ${hide(errorWithHint(error))}`, false);
   }
   return result(
     'If the fault is on that machine, repair it and resume, which tries the same file again. To change the file, abort first.',

@@ -92,7 +92,7 @@ function obstacleTo(node: SettingsOnNode, name: string, path: string): RunFindin
   if (unknown !== undefined) {
     return blocker(
       `the broker has read ${unknown}, which neither its unit nor rabbitmq-env.conf names`,
-      'Name the paths of its settings there',
+      'Set RABBITMQ_CONFIG_FILE and the other paths of its settings in one of the two',
     );
   }
   if (name === 'rabbitmq.conf' || name === 'advanced.config') {
@@ -105,10 +105,10 @@ function obstacleTo(node: SettingsOnNode, name: string, path: string): RunFindin
   } else if (!/^[^*?[{]*\/\*(\.conf)?$/.test(more)) {
     return blocker(
       `RABBITMQ_CONFIG_FILES is ${more}, so the broker may not read ${name}`,
-      'Let it name a directory, or DIRECTORY/*.conf',
+      'Set that variable to a directory, or to DIRECTORY/*.conf',
     );
   }
   return links.includes(path)
-    ? blocker(`${path} is a symlink`, 'Change its target, or replace it with a file')
+    ? blocker(`${path} is a symlink`, 'Edit the target of the link yourself, or replace the link with a file')
     : undefined;
 }

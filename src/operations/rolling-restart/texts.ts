@@ -13,11 +13,11 @@ export const restartTexts: RunTexts<RestartPlan> = {
     node.standing === 'done' && options.ifNeeded ? 'nothing has changed' : leadersText(node),
   leftOnMachine: ({ options }, run, node) =>
     options.hookStopped &&
-    `RabbitMQ and Erlang may stay held there, until the next run with --hook-stopped. The holds are listed in /var/lib/rabbitctl/restarts/${node}/${run}/held`,
+    `The packages of RabbitMQ and Erlang may stay on hold there until the next run with --hook-stopped. They are listed in /var/lib/rabbitctl/restarts/${node}/${run}/held`,
 };
 
 const workWhileDown = (options: RestartOptions): readonly string[] => [
-  ...(options.hookStopped === undefined ? [] : ['your hook (RabbitMQ and Erlang are held)']),
+  ...(options.hookStopped === undefined ? [] : ['your hook (the packages of RabbitMQ and Erlang are on hold)']),
   ...(options.put === undefined ? [] : ['given the file']),
   ...(options.reboot ? ['rebooted'] : []),
 ];

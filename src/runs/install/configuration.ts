@@ -106,7 +106,7 @@ export function planConfiguration({ machine, files }: Configured, members: reado
   if (kept !== undefined && withNodeName(kept, machine) !== kept) {
     report(
       'blocker',
-      `its ${environmentFile} does not give the node its name`,
+      `its ${environmentFile} does not set the node's name`,
       `set NODENAME=${machine.node} there, and USE_LONGNAME=true for a long name`,
     );
   }

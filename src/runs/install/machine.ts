@@ -101,7 +101,7 @@ owner="$1 $2"; shift 2
 refuse() { echo "$*" >&2; exit 1; }
 is_claimed() { [ "$(cut -d' ' -f1,2 ${claimFile} 2>/dev/null)" = "$owner" ]; }
 require_claim() { is_claimed || refuse "${claimFile} does not name this run and node. Abort this run."; }
-require_no_data() { data=$(find_data); [ -z "$data" ] || refuse "It is not bare: $data. Abort this run."; }
+require_no_data() { data=$(find_data); [ -z "$data" ] || refuse "The machine already has RabbitMQ data: $data. Abort this run."; }
 record() { echo "$owner $1" >${claimFile}.new && sync ${claimFile}.new && mv ${claimFile}.new ${claimFile}; }
 `;
 
@@ -162,7 +162,7 @@ export function planHostNames(joining: InstallTarget, machines: readonly Install
       const known = machine.resolved.get(host);
       const address = known ?? chooseAddress(other, machines);
       if (address === undefined) {
-        const problem = `the address of ${host} is not clear (it has ${other.addresses.join(', ') || 'none'})`;
+        const problem = `rabbitctl cannot tell which address to use for ${host} (it has ${other.addresses.join(', ') || 'none'})`;
         const advice = `add ${host} to DNS, or to /etc/hosts on one of the machines`;
         findings.push({ node, level: 'blocker', problem, separator: ': ', advice });
       } else if (known === undefined) entries.push({ node, host, address });

@@ -72,7 +72,7 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
     const reason = whyNotInstallable(machine, plan);
     return reason === undefined ? [] : [{ node: machine.node, level: 'blocker', ...reason }];
   });
-  const verdicts: Verdict[] = [...toVerdicts('bare-machine', refusals, 'no machine to install has RabbitMQ data')];
+  const verdicts: Verdict[] = [...toVerdicts('bare-machine', refusals, 'the new machines have no RabbitMQ data')];
   const [first] = targets;
   if (refusals.length > 0 || first === undefined) return { plan, verdicts };
 
@@ -94,7 +94,13 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
     settings.push(...findings);
     if (templates.length === 0) {
       templates.push({ machine, files });
-      verdicts.push(...toVerdicts('login', await loginFindings(member, files), 'rabbitctl can create its user'));
+      verdicts.push(
+        ...toVerdicts(
+          'login',
+          await loginFindings(member, files),
+          'rabbitctl can create the administrator that it logs in as',
+        ),
+      );
       lines.push(`administrator: ${(await member.node.login?.username()) ?? 'none'}, with the password of this login`);
     }
     details.push(`${member.name}:`, ...[...(offers[index]?.lines ?? []), ...lines].map((line) => `  ${line}`));
@@ -134,7 +140,7 @@ function whyNotInstallable(
   const [first = ''] = members;
   if (claim !== undefined) {
     return {
-      problem: `run ${claim.run} is installing its machine`,
+      problem: `run ${claim.run} is installing RabbitMQ on its machine`,
       separator: ': ',
       advice: `resume or abort that run. If its journal is lost, remove ${claimFile} there`,
     };
@@ -148,7 +154,7 @@ function whyNotInstallable(
   }
   if (data !== undefined) {
     return {
-      problem: `its machine is not bare: ${data}. --install never overwrites data`,
+      problem: `its machine already has RabbitMQ data: ${data}. --install never overwrites data`,
       advice: `To see what the node would lose by joining as it is: ${commandToType('add-node', ['plan', node], { node: first, 'sync-cookie': true })}`,
     };
   }

@@ -53,7 +53,7 @@ async function chooseRollback(context: NodeContext, { isMember, stage }: Install
   }
   if (engine.cluster.awaitsInstall) {
     return {
-      words: `${member.name} will keep running alone, and gets the administrator`,
+      words: `${member.name} will keep running alone, and the administrator user will be created on it`,
       go: () => keepFirstNode(context),
     };
   }
@@ -97,5 +97,5 @@ const stageTexts: Readonly<Record<Stage, string>> = {
   claimed: 'not installed yet',
   installed: 'installed, not configured yet',
   configured: 'configured, not started yet',
-  started: 'its first start has begun; not a member yet',
+  started: 'it has been started, but is not a member yet',
 };

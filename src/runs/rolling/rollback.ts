@@ -112,7 +112,7 @@ export async function awaitIdle(context: NodeContext): Promise<NodeFacts> {
     if (!(error instanceof TimedOut)) throw error;
     throw new Paused('gate', `${member.name}: ${busy.what} right now`, {
       node: member.name,
-      hint: `Wait until that has finished, then abort again.${busy.state === 'start' ? ' If the boot hangs, stop its service on the machine first.' : ''}`,
+      hint: `Wait until that step has finished, then abort again.${busy.state === 'start' ? ' If the boot hangs, stop its service on the machine first.' : ''}`,
     });
   });
   return facts;
@@ -139,7 +139,7 @@ async function assertOldDataIntact({ member, engine, plan }: NodeContext): Promi
     `${member.name} may have run the new version, and there is no usable copy of its old data`,
     {
       node: member.name,
-      hint: 'It can only be rolled back from a backup of its data. Find out why it is down, start it, and resume.',
+      hint: 'A rollback would need a backup of its data. Find out why the node is down, start it, and resume the run.',
     },
   );
 }

@@ -203,7 +203,9 @@ async function startsAfterReboot(context: NodeContext): Promise<boolean> {
   const settled = async () => {
     const probe = await member.service.probe();
     service = probe.service;
-    return service === 'activating' && !probe.bootLoop ? 'its machine was rebooted and is starting it' : true;
+    return service === 'activating' && !probe.bootLoop
+      ? 'its machine was rebooted, and systemd is starting the broker'
+      : true;
   };
   await context.wait(settled, { every: 1000, helps: (error) => error instanceof Unavailable });
   return service === 'active';

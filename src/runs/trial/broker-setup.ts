@@ -50,7 +50,10 @@ export async function readBrokerSetup(host: Host, node: string, signal: AbortSig
   const unitServer = /path=(\S*\/rabbitmq-server) /.exec(unit.ExecStart ?? '')?.[1];
   const plugins = running.ERL_LIBS?.split(':')[0];
   const server = unitServer ?? (plugins && posix.join(plugins, '../sbin/rabbitmq-server'));
-  if (!server) throw new CheckFailed(`${host.name} has no process or unit that shows how ${node} is started`);
+  if (!server)
+    throw new CheckFailed(
+      `${host.name} has neither a running broker nor a systemd unit that shows how ${node} is started`,
+    );
   const [user = '', , , , , home = ''] = text('account').split(':');
   const ofUnit = {
     HOME: home,

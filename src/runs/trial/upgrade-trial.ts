@@ -116,16 +116,16 @@ async function trialObstacle({ node }: Member, signal: AbortSignal): Promise<Wor
     if (!(error instanceof CliError) || signal.aborted) throw error;
     return node.host.container
       ? noTrialInContainer
-      : { problem: `there may be no trial: ${error.message}`, advice: error.hint };
+      : { problem: `a trial boot may not be possible: ${error.message}`, advice: error.hint };
   }
 }
 
 const noTrial = (reason: string): Wording => ({
-  problem: `there will be no trial: ${reason}`,
+  problem: `there will be no trial boot: ${reason}`,
   advice: 'The new version first boots after the node has stopped. Test its configuration elsewhere.',
 });
 
-const noTrialInContainer = noTrial('its container cannot isolate one');
+const noTrialInContainer = noTrial('it cannot be isolated inside the container');
 
 async function readSteps({ cluster, plan, signal }: TrialScope) {
   const deadline = (plan.options.timeouts.export ?? defaultTimeouts.export) * 1000;
@@ -167,7 +167,7 @@ async function tryMember(
     return (await runTrial(node, { ...request, target })).findings;
   } catch (error) {
     if (!(error instanceof CliError) || request.signal.aborted) throw error;
-    if (isCustom && node.host.container) return notTried('a trial cannot boot another image').findings;
+    if (isCustom && node.host.container) return notTried('it cannot use another container image').findings;
     if (!isCustom) return failedTrial('the boot', error);
     return notTried(
       `with --packages command, a trial needs root and the files from ${anyPackageSystem}: ${error.message}`,
