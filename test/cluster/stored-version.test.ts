@@ -16,7 +16,7 @@ it.each([
   [null, 'it is not an object'],
   [{ version: '1' }, 'its version is not a positive integer'],
   [{}, 'it lacks owner.pid'],
-  [{ owner: { pid: [] } }, 'owner.pid is no number'],
+  [{ owner: { pid: [] } }, 'owner.pid is not of type number'],
 ])('names the origin of the damaged %j', (value, problem) => {
   expect(() => check(value)).toThrow(`lock.json is damaged: ${problem}`);
 });

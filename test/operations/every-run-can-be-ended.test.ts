@@ -118,7 +118,7 @@ describe.each(simulated)('%s', (_, kind) => {
       throw new FileError('no space is left');
     });
     const { error } = await scene.use('run').finally(() => write.mockRestore());
-    expect([error?.hint, scene.world.parameters.size]).toEqual([expect.stringContaining('given its lock back'), 0]);
+    expect([error?.hint, scene.world.parameters.size]).toEqual([expect.stringContaining('released its lock'), 0]);
     expect(offered((await scene.use('status')).printed)).toEqual([]);
     expect(await scene.use('run')).toMatchObject({ code: 0, error: undefined });
   });

@@ -61,7 +61,7 @@ it.each(['verify-drain', 'stop-app'] as const)('remove-node revives its node if 
   await scene.use('run', { meanwhile: { [state]: kill(scene, mq2) } });
   expect(fourth(scene).drained).toBe(false);
   expect(scene.events.at(-1)).toMatchObject({
-    message: `the cluster needs ${mq4}, because it lacks ${mq2}`,
+    message: `the cluster needs ${mq4}, because ${mq2} is down or cut off`,
     hint: expect.stringMatching(/back in service.*start-node rabbit@mq2/s),
   });
   await startAgain(scene, mq2);
@@ -99,7 +99,7 @@ it('revives a node whose peers have all failed, and names them', async () => {
 
 it('keeps the stopped node in the lock if a resume ends before its first step', async () => {
   const scene = openRun({});
-  await scene.use('run', { interruptedOn: 'install is in progress' });
+  await scene.use('run', { interruptedOn: 'installing RabbitMQ' });
   await scene.use('resume', { killedOn: '"resumed":true' });
   expect(scene.world.parameters.get(lockParameter)).toMatchObject({ state: 'install', paused: false });
 });

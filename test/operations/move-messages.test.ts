@@ -223,7 +223,7 @@ describe('a run', () => {
 });
 
 it.each([
-  ['3.13.7', 'may run apart', 1],
+  ['3.13.7', 'may be running in another partition. When', 1],
   ['4.3.6', '2500 messages moved', 3],
 ])(
   'on %s, a member that goes silent in the first batch gives "%s" after %i batches',
@@ -243,7 +243,7 @@ it.each([
 
 it.each([
   [{ 'max-length': 9000 }, '2500 messages moved'],
-  [{ 'ha-mode': 'all' }, 'may run apart'],
+  [{ 'ha-mode': 'all' }, 'may be running in another partition. When'],
 ])('with the policy %j, a member that the plan already lacked gives "%s"', async (definition, words) => {
   const { run } = await planned((scene) => {
     scene.version = '3.13.7';

@@ -52,7 +52,9 @@ describe.each([
       await fail();
       node().disk.version = '4.3.6-1';
       const { error } = await scene.use(action);
-      expect(error?.message ?? endedOf(scene)).toContain('has 4.3.6-1, which this run has neither found nor installed');
+      expect(error?.message ?? endedOf(scene)).toContain(
+        'has 4.3.6-1. This run neither found that version there nor installed it',
+      );
       expect([node().disk.version, node().broker]).toEqual(['4.3.6-1', undefined]);
     },
   );

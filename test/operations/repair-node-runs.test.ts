@@ -56,7 +56,7 @@ describe.each([
 
 it.each(['partitioned', 'empty'] as const)('resumes while the %s node is still stopping', async (cause) => {
   const scene = open(cause);
-  await scene.use('run', { interruptedOn: 'stop is in progress' });
+  await scene.use('run', { interruptedOn: 'stopping RabbitMQ on' });
   expect(scene.world.node(broken).service).toBe('deactivating');
   expect((await scene.use('resume')).code, endedOf(scene)).toBe(0);
   expectRepaired(scene, cause);

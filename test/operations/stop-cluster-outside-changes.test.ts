@@ -37,7 +37,7 @@ function expectStarted(scene: Scene): void {
 
 it('abort lets a stopping node stop, then starts it again', async () => {
   const scene = open('stop-cluster');
-  await scene.use('run', { killedOn: '"reason":"stop is in progress"' });
+  await scene.use('run', { killedOn: '"reason":"stopping RabbitMQ' });
   expect(scene.world.nodes.map(({ service }) => service)).toContain('deactivating');
   expect(await scene.use('abort')).toMatchObject({ code: 76 });
   expectStarted(scene);

@@ -25,7 +25,7 @@ function remediesFor(refusal: Refusal): readonly string[] {
     ];
   if (refusal.mayBeForged)
     return [
-      'In a log of RabbitMQ 3.8, a client can imitate such entries. Ask the application before you change anything.',
+      'On RabbitMQ 3.8, a client can forge such log entries. Check in the application that it is refused before you change anything.',
     ];
   if (/^inequivalent arg 'x-queue-type' .* but current is (the value )?'quorum'( of type '\w+')?$/s.test(cause))
     return [

@@ -193,7 +193,7 @@ export const isMoving = (flow: WatchedFlow, { until }: Measurement, lagMs: numbe
 /** Adds a measurement to what is known about a flow. The one before went up to `lookedAt`. */
 export function followFlow(
   flow: WatchedFlow,
-  { flows, stepMs }: Measurement,
+  { flows, stepMs, until }: Measurement,
   lagMs: number,
   lookedAt = 0,
 ): WatchedFlow {
@@ -212,7 +212,8 @@ export function followFlow(
       [silentMs, backAt] = [silentMs + time - from - lagMs / 2, time];
     [lastAt, dueAt] = [time, undefined];
   }
-  const waitingSince = hasMessages ? Math.max(lastAt, lookedAt - lagMs) : undefined;
+  const isStanding = lastAt < until - quietMs(flow, lagMs);
+  const waitingSince = hasMessages && isStanding ? Math.max(lastAt, lookedAt - lagMs) : undefined;
   const isUnfed = hasMessages === false && fedSince() === undefined;
   return { ...flow, lastAt, silentMs, backAt, dueAt: isUnfed ? undefined : (dueAt ?? fedSince() ?? waitingSince) };
 }

@@ -43,7 +43,8 @@ export function checkStored<T>(stored: unknown, { origin, fields, hint, newest =
     );
   for (const [name, type] of Object.entries(fields)) {
     const found = name.split('.').reduce((parent, key) => asRecord(parent)[key], value);
-    if (typeOf(found) !== type) throw damaged(found === undefined ? `it lacks ${name}` : `${name} is no ${type}`);
+    if (typeOf(found) !== type)
+      throw damaged(found === undefined ? `it lacks ${name}` : `${name} is not of type ${type}`);
   }
   return value as T;
 }

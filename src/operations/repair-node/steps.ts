@@ -108,7 +108,8 @@ async function isStoppedByRun({ engine, member }: NodeContext): Promise<boolean>
 export function awaitEarlierStop({ engine, member, plan, wait }: NodeContext): Promise<void> {
   const job = jobName(engine, 'stop', member.name);
   const { timeout } = nodeContext(engine, member, plan, 'stop');
-  const poll = async () => (await member.launcher.state(job)).state !== 'running' || 'stop is in progress';
+  const poll = async () =>
+    (await member.launcher.state(job)).state !== 'running' || `stopping RabbitMQ on ${member.name}`;
   return wait(poll, { every: 1000, timeout });
 }
 

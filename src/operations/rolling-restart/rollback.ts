@@ -1,7 +1,7 @@
 import { memberNamed } from '../../cluster/runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
-import { jobName } from '../../runs/engine/job.js';
+import { jobName, jobText } from '../../runs/engine/job.js';
 import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
 import type { NodeAfterAbort, Rollback } from '../../runs/engine/procedure.js';
 import { ifUnreachable } from '../../runs/nodes/unreachable.js';
@@ -57,7 +57,8 @@ async function awaitJobs({ engine, member, plan }: NodeContext): Promise<void> {
     ['hook', 'hook-stopped'],
   ] as const) {
     const hasEnded = async () =>
-      (await member.launcher.state(jobName(engine, job, member.name))).state !== 'running' || `${job} is in progress`;
+      (await member.launcher.state(jobName(engine, job, member.name))).state !== 'running' ||
+      jobText({ member, engine }, job);
     await nodeContext(engine, member, plan, state).wait(hasEnded, { helps: () => false });
   }
 }

@@ -17,6 +17,19 @@ export function jobName({ run, plan }: Pick<Engine, 'run' | 'plan'>, job: Job, n
   return `rabbitctl-${run}-${head === 'rabbit' ? '' : `${head}-`}${job}`;
 }
 
+/** Says what a running job does. */
+export function jobText({ member, engine }: Pick<NodeContext, 'member' | 'engine'>, job: Job): string {
+  const { target } = engine.plan.options;
+  const doing = {
+    stop: 'stopping RabbitMQ',
+    install: `installing RabbitMQ${target === undefined ? '' : ` ${target}`}`,
+    start: 'starting RabbitMQ',
+    'way-back': 'reinstalling the previous packages',
+    hook: 'running your hook',
+  };
+  return `${doing[job]} on ${member.name}`;
+}
+
 /** Resolves to true if a job may start now, otherwise to the reason. */
 export type JobPrecondition = (context: NodeContext) => Promise<true | string>;
 
@@ -44,16 +57,19 @@ export async function runJob(
       await begin();
       const now = await member.launcher.state(name);
       code = now.state === 'absent' ? 1 : now.code;
-      return now.state === 'running' ? `${job} is in progress` : true;
+      return now.state === 'running' ? jobText(context, job) : true;
     },
     { every, helps: (error) => error instanceof Unavailable || error instanceof TimedOut },
   );
   if (code === 0) return;
   const output = await member.launcher.output(name);
-  throw new CheckFailed(`${job} failed on ${member.name} with code ${code ?? 1}`, {
-    node: member.name,
-    ...(output !== '' && { hint: output }),
-  });
+  throw new CheckFailed(
+    `${job === 'way-back' ? 'the rollback' : job} failed on ${member.name} with code ${code ?? 1}`,
+    {
+      node: member.name,
+      ...(output !== '' && { hint: output }),
+    },
+  );
 }
 
 /**

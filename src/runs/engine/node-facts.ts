@@ -78,7 +78,7 @@ function assertJournalIsCurrent({ engine, member, plan, state }: NodeContext, { 
   if (engine.cluster.journaledLocks === undefined) return;
   const own = [...versionsIn(plan.installed), plan.candidate];
   if (versionsIn(version).every((one) => own.includes(one))) return;
-  const message = `${member.name} has ${version}, which this run has neither found nor installed: its record may be outdated`;
+  const message = `${member.name} has ${version}. This run neither found that version there nor installed it, so something else may have changed the node`;
   throw new Paused(state, message, {
     node: member.name,
     hint: `If a later run has stopped the node, continue that run on its machine. Otherwise, start the node first: ${commandToType('start-node', [member.name])}`,

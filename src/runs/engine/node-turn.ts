@@ -108,9 +108,13 @@ export async function assertNotNeeded({ engine, member, peers, state }: NodeCont
     ))
   )
     return;
-  throw new NodeNeeded(state, `the cluster needs ${member.name}, because it lacks ${missing.join(', ')}`, {
-    node: member.name,
-  });
+  throw new NodeNeeded(
+    state,
+    `the cluster needs ${member.name}, because ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} down or cut off`,
+    {
+      node: member.name,
+    },
+  );
 }
 
 /** If all its peers are down, only the tool of a drained node answers. */

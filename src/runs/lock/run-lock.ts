@@ -185,7 +185,7 @@ export class RunLock {
     if (held?.run === run && held.owner.pid === owner.pid && held.owner.host === owner.host) return;
     if (held !== undefined) throw lockedBy(held);
     throw new Locked('the lock of this run was removed from the cluster', {
-      hint: `The end of a partition can do that. Check whether anyone else is working on this cluster. If not: ${commandToType(commandOfRun(this.#record), ['resume'], { 'take-over': true })}`,
+      hint: `That can happen when a network partition heals. Check whether anyone else is working on this cluster. If not: ${commandToType(commandOfRun(this.#record), ['resume'], { 'take-over': true })}`,
     });
   }
 

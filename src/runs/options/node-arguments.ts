@@ -42,7 +42,7 @@ export function parseNodeArguments(spec: TakesNodes, words: readonly string[]): 
 }
 
 function usage({ kind, nodeArguments: { example } }: TakesNodes): string {
-  return `${commandToType(commandOf[kind], example)}, or first: ${commandToType(commandOf[kind], ['plan', ...example])}. For a run in progress: status, resume, abort`;
+  return `${commandToType(commandOf[kind], example)}, or to preview: ${commandToType(commandOf[kind], ['plan', ...example])}. For a run in progress: status, resume, abort`;
 }
 
 /** Validates the command line without contacting the cluster. Throws UsageError. */

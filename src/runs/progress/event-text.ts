@@ -56,7 +56,7 @@ function eventText(event: RunEvent, before?: readonly Package[]): EventText {
         tone: 'faint',
       };
     case 'waiting':
-      return plainText(`${event.state}: waiting: ${event.reason}`);
+      return plainText(`${event.state}: ${waitText(event.state, event.reason)}`);
     case 'warning':
       return { text: `warning: ${event.message}`, tone: 'active' };
     case 'note':
@@ -77,6 +77,10 @@ function eventText(event: RunEvent, before?: readonly Package[]): EventText {
       return { text: `ended: ${event.outcome}`, tone: event.outcome === 'done' ? 'good' : 'bad' };
   }
 }
+
+/** A reason such as `installing RabbitMQ 4.2.5 on rabbit@mq2` says by itself what is happening. */
+const waitText = (state: StateName, reason: string): string =>
+  /^(?!nothing)[a-z]+ing /.test(reason) ? reason : `${stateDescriptions[state]}: ${reason}`;
 
 const plainText = (text: string): EventText => ({ text, tone: 'plain' });
 
@@ -111,7 +115,9 @@ function headline({ outcome, reason, node, message }: RunEndedEvent): string {
   if (reason === 'interrupted') return message.charAt(0).toUpperCase() + message.slice(1);
   if (reason === 'canary') return `Paused: ${message}`;
   if (reason === 'lock') return `Paused because the lock was lost: ${message}`;
-  return `Paused in ${reason ?? 'between'}${node === undefined ? '' : ` of ${node}`}: ${message}`;
+  if (reason === undefined) return `Paused: ${message}`;
+  const doing = stateDescriptions[reason as StateName];
+  return `Paused in ${reason}${node === undefined ? '' : ` of ${node}${doing ? `, while ${doing}` : ''}`}: ${message}`;
 }
 
 const outcomes = {

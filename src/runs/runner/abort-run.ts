@@ -101,7 +101,7 @@ async function planNodeRollbacks(engine: Engine, procedure: Procedure, takeOver:
   // Neither a lock nor a peer can tell whether the only node has served since.
   const last =
     engine.cluster.journaledLocks !== undefined && engine.spec.upgradesPackages
-      ? 'If you have started the node yourself since this run stopped it, a return to its old data loses all that it has stored since. To keep that, resume instead.'
+      ? 'If you have started the node yourself since this run stopped it, restoring its old data discards everything that it has stored since. To keep that data, resume instead.'
       : 'Nodes that are done stay as they are.';
   return { lines: [...rollbacks.flatMap(({ words }) => words ?? []), last], go };
 }

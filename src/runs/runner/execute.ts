@@ -32,7 +32,7 @@ export async function giveLockBack(engine: Engine, error: unknown, resumed: bool
   const { resume, abort } = engine.commands();
   let outcome = resumed
     ? `The run is paused as before. To resume: ${resume}`
-    : 'The run did not begin, and has given its lock back.';
+    : 'The run did not begin, and has released its lock.';
   try {
     await (resumed ? engine.lock.pause() : engine.lock.release());
   } catch (failure) {

@@ -126,7 +126,7 @@ export function notePrograms(engine: Engine, { programs = [], moved = [] }: Resu
 /** The local journal is stale: the cluster may have changed a lot since that run. */
 function missingLockError({ run, plan }: RecordedRun): CheckFailed {
   return new CheckFailed(`the lock of run ${run} is gone from the cluster`, {
-    hint: `Another account or machine ended the run, or the lock was removed, as the end of a partition can do. Start a new run. Only if you are certain that the run is unfinished: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
+    hint: `Another account or machine ended the run, or the lock was removed, which can happen when a network partition heals. Start a new run. Only if you are certain that the run is unfinished: ${commandToType(commandOf[plan.options.kind], ['resume'], { 'take-over': true })}`,
   });
 }
 

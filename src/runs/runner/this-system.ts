@@ -20,7 +20,9 @@ export function withLocalPaths(
       ...plan,
       options: { ...plan.options, ...Object.fromEntries(foreign.map(({ name, here }) => [name, here])) },
     },
-    moved: foreign.map(({ path, here }) => `${path} is a path of another system: ${here} takes its place`),
+    moved: foreign.map(
+      ({ path, here }) => `${path} is a path of another operating system, so the run uses ${here} instead`,
+    ),
   };
 }
 

@@ -103,7 +103,11 @@ export async function clearJobs(engine: Engine, member: Member, node: NodePlan):
     // The machine of a former member may be permanently gone, or rebuilt.
     if (isUnreachable(error)) return;
     if (!maySkipNode(engine, error)) throw error;
-    engine.emit({ event: 'warning', node: node.name, message: `its job units are not cleared: ${error.message}` });
+    engine.emit({
+      event: 'warning',
+      node: node.name,
+      message: `the temporary systemd units of this run could not be removed: ${error.message}`,
+    });
   });
 }
 

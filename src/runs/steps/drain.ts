@@ -50,7 +50,7 @@ export async function revive(context: NodeContext): Promise<void> {
   await context.wait(
     async () => {
       const drained = await isDrained(context.member, context.peers);
-      return drained ? `not revived yet${toolError === '' ? '' : `: ${toolError}`}` : true;
+      return drained ? `the node is still in maintenance mode${toolError === '' ? '' : `: ${toolError}`}` : true;
     },
     { timeout: 60 },
   );
@@ -114,7 +114,8 @@ export const verifyDrain: Step = {
     const askForClients = watchClients(member);
     let streams: RemainingClients['streams'] = [];
     const ask = async (peer: Member): Promise<PollAnswer> => {
-      if (!(await drainedNodes(peer)).has(member.name)) return `${peer.name} does not see it drained`;
+      if (!(await drainedNodes(peer)).has(member.name))
+        return `${peer.name} does not see the node in maintenance mode yet`;
       const { closing, ...staying } = await askForClients(peer);
       streams = staying.streams;
       if (closing.length === 0) return checkLeadersMoved(peer, context);
@@ -124,7 +125,7 @@ export const verifyDrain: Step = {
     await context.wait(() => engine.fromPeers(member, ask));
     if (streams.length > 0)
       context.note(
-        `a drain does not close the stream protocol; open until the node stops: ${counted(streams.length, 'connection')}${usersOf(streams)}`,
+        `a drain does not close connections of the stream protocol, so these stay open until the node stops: ${counted(streams.length, 'connection')}${usersOf(streams)}`,
       );
   },
 };

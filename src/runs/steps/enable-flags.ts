@@ -96,7 +96,7 @@ async function membersAllow(
   const findings = members.flatMap(({ name, version }) =>
     version ? [] : `feature flags stay disabled, because ${name} does not answer`,
   );
-  const accept = { override: 'unreached-node', findings, lead: 'To leave the flags off' };
+  const accept = { override: 'unreached-node', findings, lead: 'To leave the flags disabled' };
   const awaitsMember = findings.length > 0 && !isAccepted(engine, accept);
   const message = `${names.join(', ')} cannot be enabled now: ${obstacle}`;
   if (isDemanded && isNeededByWay(engine, options)) throw new CheckFailed(message);

@@ -16,7 +16,7 @@ export async function demandOneSide({ cluster, plan, signal }: Engine, ignored =
   const view = await readMemberView(cluster.api, { signal }).catch((error: unknown) =>
     error instanceof NotPermitted ? { missing: [], split: [] } : Promise.reject(error),
   );
-  if (view === undefined) throw new Unavailable('the cluster does not tell which members run');
+  if (view === undefined) throw new Unavailable('the cluster does not report which members are running');
   const missing = view.missing.filter((name) => !ignored.includes(name));
   const apart = [...new Set([...(view.split ?? []), ...(await mayRunApart(cluster, missing))])];
   const findings = apart.map((name) => `${name} may be running in another partition`);
@@ -26,10 +26,13 @@ export async function demandOneSide({ cluster, plan, signal }: Engine, ignored =
     lead: 'If you are certain that no member runs in another partition',
   };
   if (apart.length === 0 || isAccepted({ plan }, accept)) return;
-  throw new CheckFailed(`${joinNames(apart)} may run apart, so the end of a partition could undo this run`, {
-    hint: 'Go on when all members are together again. Mirrored queues lose what they get on the side that loses.',
-    accept,
-  });
+  throw new CheckFailed(
+    `${joinNames(apart)} may be running in another partition. When that partition heals, it could undo the changes of this run`,
+    {
+      hint: 'Continue when all members see each other again. Mirrored queues discard the messages that were published to the losing partition.',
+      accept,
+    },
+  );
 }
 
 /** For the plan of a run that works without all members. */

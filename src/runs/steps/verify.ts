@@ -118,7 +118,8 @@ const checkQueues = () =>
 
 function notCompared({ plan }: Engine): { readonly event: 'note' | 'warning'; readonly message: string } {
   if (plan.options.kind === 'start-cluster') {
-    const reason = 'only stop-cluster records it, if it can read it, and only until the nodes are started again';
+    const reason =
+      'there is no record of that state. stop-cluster makes one, which lasts until the nodes are started again';
     return { event: 'note', message: `not compared with the previous state: ${reason}` };
   }
   const message = `not compared with the previous state, so a missing queue would go unnoticed: this machine has no record of that state, because the run was taken over or its plan could not read it. ${checkQueues()}`;

@@ -172,8 +172,8 @@ async function observe(engine: Engine, before: ApplicationNotes, stepEnded: numb
 
 const awaitedOf = (suspect: Refusal, notes: ApplicationNotes): string =>
   withoutLockOuts(suspect, notes).times.length === 0
-    ? 'the next attempt of the clients that the migration kept out'
-    : `whether this recurs: ${refusalsText([suspect])}`;
+    ? 'waiting for the clients that were refused during the migration to connect again'
+    : `checking whether this refusal recurs: ${refusalsText([suspect])}`;
 
 function absentClients({ expected, latest }: ApplicationNotes, now: Usage, logs: Logs): string | undefined {
   const reported = new Set(missingConsumers(expected, latest));
@@ -234,9 +234,12 @@ function report(engine: Engine, findings: readonly RunFinding[]): void {
 function refusedClients({ plan: { options } }: Engine, refusals: readonly Refusal[]): Paused {
   const command = commandOfRun(options);
   const order = replacesQueues(command)
-    ? 'first end this run by accepting the refusals: its work is complete.'
-    : 'first end this run. If nodes are left, abort it and repeat its command afterwards. If all are done, accept the refusals, so that its last steps run.';
-  const hint = [`Remove the cause, then resume. If that takes a restart, ${order}`, ...refusalAdvice(refusals)];
+    ? 'first finish this run with resume --accept, because its work is complete.'
+    : 'first end this run. If some nodes are not done yet, abort the run and repeat its command afterwards. If all nodes are done, use resume --accept, so that its last steps run.';
+  const hint = [
+    `Remove the cause, then resume. If that needs a restart of the nodes, ${order}`,
+    ...refusalAdvice(refusals),
+  ];
   return new Paused('watch-clients', `clients are refused that were not refused before:\n${refusalsText(refusals)}`, {
     hint: hint.join('\n'),
     accept: { ...consentTo(refusals), lead: 'To accept these refusals' },

@@ -239,8 +239,8 @@ export async function watchFlows(
     hint: lines(
       unaccepted.some(({ lastAt }) => lastAt <= (open?.beganAt ?? 0) + lagOf(stored.interval)) &&
         seen.failure === undefined &&
-        'A flow that ended by itself at about the same time looks the same.',
-      `Check these applications, restart them if they hang, then resume. For what the nodes know: ${commandToType('doctor')}`,
+        'If an application stopped on purpose at about that time, accept its silence.',
+      `Check these applications, restart them if they hang, then resume. To look for the cause on the nodes: ${commandToType('doctor')}`,
     ),
     accept: {
       override: 'silent-clients',

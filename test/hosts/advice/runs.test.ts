@@ -54,7 +54,7 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
     const env = { ...localEnvironment(colleague.home), RABBITCTL_CONFIG: colleague.configFile };
     const elsewhere = ['--uts', 'sh', '-c', 'hostname desk && exec "$@"', 'sh', ...programArgv(restart('--yes'))];
     const started = new Watched(spawn('unshare', elsewhere, { env }));
-    await started.says('stop: waiting');
+    await started.says('stop: stopping RabbitMQ on');
     started.child.kill('SIGKILL');
     await started.ended;
     await follow('restart-node resume --take-over', health(), { confirm, seconds: 120 });

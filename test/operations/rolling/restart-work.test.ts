@@ -86,7 +86,7 @@ describe('a hook, a file and a reboot', () => {
 
   it('survive a kill at any step', () => killedAtAnyStep(() => openWith(patch), runsTier('all') ? 7 : 197), 900_000);
 
-  it.each(['hook is in progress', 'is shutting down', 'mq3 is not reached'])(
+  it.each(['running your hook on', 'is shutting down', 'mq3 is not reached'])(
     'are taken over without the local file while the run reports: %s',
     async (killedOn) => {
       const scene = open(patch);
@@ -153,7 +153,7 @@ describe('a hook, a file and a reboot', () => {
 
   it('let abort wait for a hook that runs', async () => {
     const scene = open(patch);
-    await scene.use('run', { killedOn: 'hook is in progress' });
+    await scene.use('run', { killedOn: 'running your hook on' });
     expect(await scene.use('abort')).toMatchObject({ code: 76 });
     expect(scene.machine.notes.has('hook-stopped')).toBe(true);
     expect(summaryOf(scene)).toEqual([untouched, untouched, { ...untouched, hooks: 1 }]);

@@ -109,7 +109,7 @@ it('keeps running after its timeout', async () => {
   const { launcher } = machine({ state: 'running' });
   const slow = { ...launcher, state: async (): Promise<JobState> => ({ state: 'running' }) };
   await expect(runJob(contextOf(slow), 'install', ['apt-get'])).rejects.toThrow(
-    'timed out after 900 s: install is in progress',
+    'timed out after 900 s: installing RabbitMQ',
   );
 });
 

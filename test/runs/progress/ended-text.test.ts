@@ -17,7 +17,10 @@ it.each([
   [{ outcome: 'nothing-to-do' }, 'Nothing to do: because'],
   [{ outcome: 'blocked' }, 'Blocked, and nothing was changed: because'],
   [{ outcome: 'aborted' }, 'Aborted: because'],
-  [{ outcome: 'paused', reason: 'drain', node: 'rabbit@b' }, 'Paused in drain of rabbit@b: because'],
+  [
+    { outcome: 'paused', reason: 'drain', node: 'rabbit@b' },
+    'Paused in drain of rabbit@b, while putting the node into maintenance mode: because',
+  ],
   [{ outcome: 'paused', reason: 'stage' }, 'Paused in stage: because'],
   [{ outcome: 'paused', reason: 'canary', message: 'stopped after 1 node' }, 'Paused: stopped after 1 node'],
   [{ outcome: 'paused', reason: 'lock' }, 'Paused because the lock was lost: because'],

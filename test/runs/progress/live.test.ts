@@ -169,7 +169,7 @@ it('shows a prompt below the view and holds messages back until it is answered',
 });
 
 it('keeps the last view at the end, prints the summary below it, and stops drawing', () => {
-  const terminal = new Terminal(100, 24);
+  const terminal = new Terminal(130, 24);
   const renderer = open(terminal);
   play(renderer, pausedRun());
   const before = terminal.text;
@@ -179,7 +179,7 @@ it('keeps the last view at the end, prints the summary below it, and stops drawi
     '  ✗ rabbit@mq2  await-boot       15:01  the node does not answer',
     '  · rabbit@mq3  untouched',
     '',
-    'Paused in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer',
+    'Paused in await-boot of rabbit@mq2, while waiting for the broker to boot: timed out after 900 s: the node does not answer',
     '',
     'See its log: journalctl -u rabbitmq-server',
     'The other two nodes serve.',

@@ -97,7 +97,7 @@ const durations: Readonly<Record<NodeState, number>> = Object.fromEntries(
 
 const reasons: Readonly<Partial<Record<NodeState, readonly string[]>>> = {
   drain: ['12 connections are still open', '3 connections are still open'],
-  install: ['install is in progress'],
+  install: ['installing RabbitMQ 4.0.9'],
   'await-boot': ['the node does not answer', 'the node does not answer', 'plugins are being started'],
 };
 

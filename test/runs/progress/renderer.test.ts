@@ -30,7 +30,10 @@ it('prints one line per event: time, node, state and description', () => {
     '12:00:23 cluster     export: done in 2.0 s',
   ]);
   expect(lines).toContain('12:00:33 rabbit@mq1  drain: putting the node into maintenance mode');
-  expect(lines).toContain('12:00:33 rabbit@mq1  drain: waiting: 12 connections are still open');
+  expect(lines).toContain(
+    '12:00:33 rabbit@mq1  drain: putting the node into maintenance mode: 12 connections are still open',
+  );
+  expect(lines).toContainEqual(expect.stringMatching(/ rabbit@mq1 {2}install: installing RabbitMQ 4.0.9$/));
   expect(lines).toContain('12:00:45 rabbit@mq1  packages: rabbitmq-server 4.0.5-5 → 4.0.9-1');
   expect(lines).toContain('12:02:09 cluster     ok: verify: 12 durable queues (12 before), 340 messages (338)');
   expect(lines).toContain('12:00:57 rabbit@mq1  node done in 2 min 08 s');
@@ -44,14 +47,14 @@ it('repeats a reason after 30 s, prints a new one at once, and ignores changed n
   wait('2 quorum queues are still led by this node', 1);
   wait('rabbit@mq2 does not see it drained', 1);
   wait('rabbit@mq3 does not see it drained', 1);
-  const waits = shown(script.events).match(/waiting: .*/g);
+  const waits = shown(script.events).match(/mode: .*/g);
   expect(waits).toEqual([
-    'waiting: 70 connections are still open',
-    'waiting: 40 connections are still open',
-    'waiting: 10 connections are still open',
-    'waiting: 2 quorum queues are still led by this node',
-    'waiting: rabbit@mq2 does not see it drained',
-    'waiting: rabbit@mq3 does not see it drained',
+    'mode: 70 connections are still open',
+    'mode: 40 connections are still open',
+    'mode: 10 connections are still open',
+    'mode: 2 quorum queues are still led by this node',
+    'mode: rabbit@mq2 does not see it drained',
+    'mode: rabbit@mq3 does not see it drained',
   ]);
 });
 
@@ -59,9 +62,9 @@ it('prints the first estimate of the time left at once', () => {
   const script = new Script().started(three).add({ event: 'state', state: 'move-out' });
   for (const seconds of [0, 1, 2])
     script.add({ event: 'waiting', state: 'move-out', reason: progressText(100, 100 - seconds * 10, seconds) }, 1);
-  expect(shown(script.events).match(/waiting: .*/g)).toEqual([
-    'waiting: 0 of 100 messages moved',
-    'waiting: 10 of 100 messages moved, about 9.0 s left',
+  expect(shown(script.events).match(/queues: .*/g)).toEqual([
+    'queues: 0 of 100 messages moved',
+    'queues: 10 of 100 messages moved, about 9.0 s left',
   ]);
 });
 
@@ -69,7 +72,7 @@ it('ends with the state of each node and the next step', () => {
   const text = shown(pausedRun());
   expect(text.slice(text.indexOf('12:16:'))).toBe(`12:16:20 rabbit@mq2  ended: paused
 
-Paused in await-boot of rabbit@mq2: timed out after 900 s: the node does not answer
+Paused in await-boot of rabbit@mq2, while waiting for the broker to boot: timed out after 900 s: the node does not answer
   done       rabbit@mq1
   half-way   rabbit@mq2 (await-boot)
   untouched  rabbit@mq3

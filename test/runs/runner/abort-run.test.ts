@@ -83,7 +83,7 @@ it('also restores the data if a new series touched it and failed to boot', async
 it('does not wait for a broker that systemd starts again and again', async () => {
   const scene = open({ shape: series });
   firstOf(scene).mishaps.add('boot-fails');
-  await scene.use('run', { killedOn: 'start is in progress' });
+  await scene.use('run', { killedOn: 'starting RabbitMQ on' });
   await scene.sleep(60);
   expect(firstOf(scene).service).toBe('activating');
   firstOf(scene).mishaps.clear();
@@ -115,7 +115,7 @@ it.each(['install', 'start'] as const)(
   'waits while %s is in progress, within the timeout of that state',
   async (state) => {
     const scene = open();
-    await scene.use('run', { killedOn: `${state} is in progress` });
+    await scene.use('run', { killedOn: `"state":"${state}","reason":"${state}` });
     const changed = { timeouts: { [state]: 0 }, overrides: [] };
     expect((await scene.use('abort', { changed })).error).toBeInstanceOf(Paused);
     await expectAborted(scene);

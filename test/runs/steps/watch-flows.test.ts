@@ -222,6 +222,14 @@ it.each([
   expect(lastLines(scene)).toEqual([expect.stringMatching(`^${flow} .* is back since .* about [45] min`)]);
 });
 
+it('after an unjudged step, a flow that had come back is not called back', async () => {
+  const scene = open();
+  await scene.use('run', { meanwhile: { stop: scene.silence(both) } });
+  scene.revive();
+  await scene.use('resume', { killedIn: 'install' });
+  expect((await scene.use('status')).printed).toMatch(/queue orders .* has not been measured since/);
+});
+
 it('a second death has its own time', async () => {
   const scene = open();
   await scene.use('run', { meanwhile: { stop: scene.silence(both) } });
