@@ -1,7 +1,17 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Message as AmqplibMessage, Channel, ChannelModel, ConfirmChannel } from 'amqplib';
-import { CheckFailed, CliError, DataError, Defect, NotFound, NotPermitted, Unavailable } from '../errors.js';
+import { onAbort } from '../async/on-abort.js';
+import {
+  CheckFailed,
+  CliError,
+  DataError,
+  Defect,
+  Interrupted,
+  NotFound,
+  NotPermitted,
+  Unavailable,
+} from '../errors.js';
 import { commandToType, lines } from '../text/advice.js';
 import { type Message, maxHeaderBytes } from './message.js';
 import { publishOptions } from './publish-options.js';
@@ -75,6 +85,8 @@ export class AmqpSession {
   ): Promise<AmqpSession> {
     const relay = new Relay(socket, options.clusterName);
     const timer = setTimeout(() => socket.destroy(new Error('no answer within 30 s')), handshakeDeadline);
+    const abort = () => socket.destroy(new Error('interrupted'));
+    onAbort(options.signal, abort);
     try {
       const { connect } = await import('amqplib');
       const { vhost, heartbeat = 0 } = options;
@@ -89,6 +101,7 @@ export class AmqpSession {
     } catch (error) {
       relay.destroy();
       if (error instanceof CliError) throw error;
+      if (options.signal?.aborted) throw new Interrupted('interrupted');
       // The broker may reset the connection right after its refusal.
       const isRefusal = /ACCESS.REFUSED|Expected ConnectionOpenOk/.test(String(error));
       throw loginError(
@@ -99,6 +112,7 @@ export class AmqpSession {
       );
     } finally {
       clearTimeout(timer);
+      options.signal?.removeEventListener('abort', abort);
     }
   }
 
