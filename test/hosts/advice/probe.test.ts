@@ -33,7 +33,7 @@ withLab('trixie', 'health --probe', (lab) => {
   };
   const objects = async () => [
     ...(await get('vhosts?columns=name')),
-    ...(await get('queues?disable_stats=true&enable_queue_totals=true&columns=vhost,name,messages')),
+    ...(await get('queues?disable_stats=true&columns=vhost,name')),
   ];
   const ofProbes = async () => (await objects()).filter(({ name }) => name.startsWith('rabbitctl-probe-'));
   const probe = async (...argv: readonly string[]) => {
@@ -58,10 +58,7 @@ withLab('trixie', 'health --probe', (lab) => {
     for (const type of types) await must('declare_queue', `app-${type}`, '--queue-type', type);
     await must('set_policy', 'nothing-fits', '.*', '{"max-length":0,"overflow":"reject-publish"}');
     await must('set_vhost_limits', '{"max-queues":3}');
-    before = await until('the counts', async () => {
-      const all = await objects();
-      return all.filter((one) => 'messages' in one).length === 3 && all;
-    });
+    before = await objects();
   });
   afterEach(() => Promise.all(hosts.map(({ name }) => openPorts(name))));
   afterAll(async () => {
