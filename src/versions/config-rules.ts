@@ -126,7 +126,8 @@ const changes: readonly PluginChange[] = [
     ends: true,
     problem: 'has no effect any more: AMQP 1.0 is part of the broker',
     separator: '. ',
-    advice: 'Once rabbitmq_4.0.0 is enabled, restart every node before 4.3',
+    advice:
+      'After you enable the feature flag rabbitmq_4.0.0, restart every node once before you upgrade to 4.3 or later',
   },
   {
     plugin: 'rabbitmq_amqp1_0',
@@ -144,7 +145,7 @@ const changes: readonly PluginChange[] = [
     ends: true,
     problem: 'keeps its messages in Mnesia, which was removed',
     separator: '. ',
-    advice: 'Let them reach their queues, then disable the plugin',
+    advice: 'Wait until the delayed messages have reached their queues, then disable the plugin',
     source: 'release notes 4.3.0, server#11304',
   },
   {
@@ -152,8 +153,8 @@ const changes: readonly PluginChange[] = [
     since: '4.1.0',
     level: 'warning',
     source: 'release notes 4.1.0',
-    problem: 'lacks the defaults that logins with Entra and Auth0 relied on',
-    advice: 'configure them',
+    problem: 'no longer has the default settings that logins with Entra and Auth0 relied on',
+    advice: 'if you use one of these providers, configure it explicitly',
   },
   {
     plugin: 'rabbitmq_prometheus',

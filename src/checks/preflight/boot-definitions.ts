@@ -219,7 +219,7 @@ function correctionLines(
       ? `If you installed this file for a migration that has not run yet, put ${saved} back. Otherwise write a corrected copy:`
       : 'Write a corrected copy:',
     `  ${write}`,
-    'Install it last, after any restart that this plan advises, because each start of a node applies it. Also update its source.',
+    'Install the corrected file last, after any restart that this plan advises, because each start of a node imports it. Also update the copy in your configuration management.',
     ...nodes.map((node) => `  ${install(node)}`),
   );
 }

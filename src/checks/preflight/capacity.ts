@@ -67,7 +67,7 @@ export const shape: Check = ({ members }) => {
       ? 'a single node: it cannot be upgraded or restarted without an interruption'
       : size === 2
         ? 'two nodes: parts of RabbitMQ that need a majority (Khepri, streams) stop while one is down'
-        : `${size} nodes: an even number tolerates no more failures than ${size - 1}`;
+        : `${size} nodes: an even number tolerates no more failures than ${size - 1} nodes do`;
   return toVerdicts('shape', [{ level: 'warning', problem, lasting: 'structural' }], '');
 };
 

@@ -296,7 +296,7 @@ export const mirrorSync: Check = (survey, options) => {
           `the run synchronises the mirrors of these queues, and each queue is blocked meanwhile, a large one for minutes or hours: ${names}`,
         )
       : warning(
-          `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. The run waits until consumers have taken these messages, and pauses after ${limit} s`,
+          `mirrors are empty after a restart, and these queues do not synchronise them automatically (ha-sync-mode is manual): ${names}. After each restart, the run waits until consumers have taken the messages that the mirror lacks. It pauses if that takes more than ${limit} s`,
           '. ',
           'With --sync-mirrors the run synchronises them; each queue is blocked meanwhile, a large one for minutes or hours',
         );
@@ -324,7 +324,7 @@ export const redundancy =
     const without = queuesWithoutSpare(copiesIn(queues ?? []), change);
     const fine = 'every quorum queue and stream can lose a replica afterwards';
     if (without.length === 0) return toVerdicts('redundancy', [], fine, queues !== undefined);
-    const problem = `queues cannot lose another replica afterwards: ${joinNames(without.map(queueTitle))}`;
+    const problem = `afterwards, these queues would lose their majority if one more replica failed: ${joinNames(without.map(queueTitle))}`;
     const advice = lines(...replicaAdvice(without, change.after));
     return toVerdicts(
       'redundancy',

@@ -17,7 +17,7 @@ import { answeringMembers, type Check, toVerdicts } from './verdict.js';
 export const deadLetters: Check = async (survey, options) => {
   const queues = (survey.queues ?? []).filter(mayLoseDeadLetters);
   if (queues.length === 0 || survey.members.length === 1 || pendingMembers(survey, options).length === 0) return [];
-  const problem = `RabbitMQ drops messages that these queues dead-letter while the target queue changes its leader or is down: ${joinQueues(queues)}`;
+  const problem = `these queues can lose dead letters: RabbitMQ drops a dead-lettered message while its target queue is down or elects a leader: ${joinQueues(queues)}`;
   const commands = await remedies(survey, queues, options.migrateQueues === true);
   const advice =
     commands.length === 0

@@ -98,7 +98,7 @@ const tooOldText = (rabbitmq: string, version: string | undefined, minimum: stri
   `RabbitMQ ${rabbitmq} does not start on Erlang ${version}: it needs ${minimum} or later`;
 
 const debianPairText = (rabbitmq: string, version: string): string =>
-  `RabbitMQ's guide gives ${rabbitmq} Erlang ${supportedText(rabbitmq)}, not ${version}, although Debian ships this pair`;
+  `RabbitMQ's guide lists Erlang ${supportedText(rabbitmq)} for ${rabbitmq}, not ${version}, although Debian ships this pair`;
 
 function supportedText(rabbitmq: string): string | undefined {
   const range = erlangRange(rabbitmq);

@@ -48,7 +48,7 @@ export async function findLinkLoss(
 
   const deleting = links.filter(({ keepsQueue }) => !keepsQueue);
   const causes = [
-    ...(deleting.length > 0 ? ['a link that ends deletes its upstream queue'] : []),
+    ...(deleting.length > 0 ? ['a federation link deletes its upstream queue when its node stops'] : []),
     ...(needsName
       ? ['without a cluster name, a link that moves to another node leaves its upstream queue behind']
       : []),
@@ -57,7 +57,7 @@ export async function findLinkLoss(
   // The name comes first: a link that already keeps its queue would leave the one with the old name behind.
   const newName = needsName && ((await getOverview(api, ['cluster_name'])).cluster_name ?? 'NAME');
   const advice = lines(
-    'These commands prevent that, but restart the links, which loses what waits for them. Type them in this order, while the upstream queues ("federation: …") are empty and their publishers pause:',
+    'These commands prevent that, but they restart the links, which discards the messages in their upstream queues ("federation: …"). Pause the publishers, wait until those queues are empty, and type the commands in this order:',
     newName && `  ${commandToType('set_cluster_name', [newName])}`,
     ...modeRemedies(deleting),
     needsName &&

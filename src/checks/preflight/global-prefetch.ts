@@ -61,10 +61,10 @@ function waysText(found: readonly Verdict[], { rollout = {}, keep, kept, cannotD
       ? '  Only if no task ever waits, type the commands in docs/migration-reference.md#global-prefetch.'
       : settingsCommands([denyGlobalQos], rollout);
   return lines(
-    `${isCelery ? 'Celery workers are connected, and they use' : 'Celery uses'} it by default. Choose a way:`,
+    `${isCelery ? 'Celery workers are connected, and they use' : 'Celery uses'} it by default. Choose one of these:`,
     `- Keep it. ${keepPrice}${unnamed}`,
     needsPermit ? settingsCommands([permitGlobalQos], permitting) : keeping && `  ${keeping()}`,
-    `- ${changeText} Then plan again${needsPermit ? ', and deny it at no cost' : ''}.`,
+    `- ${changeText} Then plan again${needsPermit ? '. You can then deny it without harm' : ''}.`,
     `- Deny it. ${denyPrice}`,
     denying,
   );

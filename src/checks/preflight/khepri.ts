@@ -42,7 +42,7 @@ export const khepri: Check = async (survey, options) => {
   );
 };
 
-export const khepriStall = 'Meanwhile, clients that connect or declare can stall for tens of seconds.';
+export const khepriStall = 'While the metadata moves, clients that connect or declare can stall for tens of seconds.';
 
 /** Today's members. With `version`, as they will be when all run that version. */
 export const flagMembersOf = ({ members }: Survey, version?: string): readonly FlagMember[] =>
@@ -59,7 +59,7 @@ export async function retainedLoss(members: readonly NamedNode[]): Promise<reado
       const count = await countRetained(member);
       return count === 0 ? [] : [`${member.name} has ${count} retained message${count === 1 ? '' : 's'}`];
     },
-    ({ name }, error) => `${name} has an unknown number (${error.message})`,
+    ({ name }, error) => `${name} has an unknown number of retained messages (${error.message})`,
   );
   if (found.length === 0) return [];
   const problem = `enabling khepri_db deletes MQTT's retained messages: ${found.join(', ')}`;

@@ -40,7 +40,7 @@ export const withoutSsh: Check = ({ members }, { kind, target = '' }) => {
   );
   if (!isUpgrade(kind) || to === undefined || !lacksSsh) return [];
   const need = inContainers(members) ? 'access to the containers' : 'SSH';
-  const advice = `If a provider or Kubernetes replaces the nodes, see what that would break: ${commandToType('check-upgrade', [], { to })}`;
+  const advice = `If a provider or Kubernetes upgrades the nodes for you, check the applications over HTTP instead: ${commandToType('check-upgrade', [], { to })}`;
   return toVerdicts('reach', [warning(`an upgrade needs ${need}`, '. ', advice)], '');
 };
 

@@ -94,7 +94,7 @@ export const partitionHandling: Check = (survey, options) => {
     );
     if (stopping.length === 0) return [];
     const problem = `${stopping.map((other) => other.name).join(', ')} ${stopping.length === 1 ? 'stops' : 'stop'} RabbitMQ when this node is stopped (cluster_partition_handling): the cluster is unavailable until the node is back`;
-    const advice = `For this run, set it to ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
+    const advice = `For this run, set cluster_partition_handling = ignore in the configuration of all nodes, and at runtime: ${commandToType('eval', ['application:set_env(rabbit, cluster_partition_handling, ignore).'], { 'all-nodes': true })}`;
     return [
       {
         check: 'partition-handling',
@@ -159,7 +159,7 @@ async function fileStates({ name, node }: NamedNode, paths: readonly string[]): 
   });
   const states = stdout.match(/^(pem|readable|unreadable)$/gm) ?? [];
   if (code === 0 && states.length === paths.length) return states;
-  throw new CheckFailed(`the files that the settings of ${name} name cannot be inspected`, {
+  throw new CheckFailed(`the certificate and key files in the settings of ${name} cannot be inspected`, {
     node: name,
     hint: stderr.trim(),
   });

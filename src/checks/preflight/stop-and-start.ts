@@ -73,7 +73,8 @@ const together: Check = ({ members }) => {
     const { node } = disagreement;
     if (disagreement.kind !== 'apart')
       return [{ ...blocker(`counts ${disagreement.counts.join(', ')} as members`), node }];
-    const advice = 'Fix that first: the side that starts first would overwrite the other';
+    const advice =
+      'End the partition first. After a stop, the partition that starts first would overwrite the data of the other';
     return [{ ...blocker(`does not see ${disagreement.from}: the cluster is partitioned`, '. ', advice), node }];
   });
   const down = members

@@ -88,7 +88,7 @@ export const path: Check = (survey, options) => {
       const caveats = warnings.map((one): RunFinding => (minor.includes(one.problem) ? { ...one, minor: true } : one));
       const override = unknownSeriesOverride(options);
       if (untested !== undefined) {
-        const gate = 'This hop stops no node until the trial boot has passed on all of them';
+        const gate = 'The run stops no node until the new version has passed its trial boot on every node';
         const one: RunFinding =
           options.trial && !options.byEngine
             ? { ...untested, advice: gate }

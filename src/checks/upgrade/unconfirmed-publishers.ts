@@ -27,7 +27,8 @@ export async function findUnconfirmedPublishers(api: ManagementApi): Promise<rea
     .filter(([, stats]) => flowOf(stats, 'publish').isSteady)
     .map(([name]): Subject => ({ kind: 'client', name }));
   const problem = "these clients publish without confirms, so a node's stop can drop their messages unnoticed";
-  const advice = 'Turn on publisher confirms in these applications, or stop them during the run, or accept the loss.';
+  const advice =
+    'If these messages matter, turn on publisher confirms in the applications, or pause them while nodes restart.';
   return objects.length === 0 ? [] : [{ level: 'warning', problem, objects, advice }];
 }
 

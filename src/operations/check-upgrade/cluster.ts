@@ -41,7 +41,7 @@ export function flags({ from, to, hops, running, flagMembers, flags: all }: Fact
   if (off[0] !== undefined) {
     found.push({
       level: off[0].level,
-      problem: 'feature flags are off that must be on before an upgrade',
+      problem: 'these feature flags are disabled, and must be enabled before an upgrade',
       objects: off.map(({ name = '' }) => ({ kind: 'feature_flag', name })),
       advice: enableFlagsText(
         off,

@@ -71,7 +71,7 @@ const namesOfStaying = (policies: readonly MirroringPolicy[]): string =>
 
 function upgradeAdvice({ to }: Facts): string {
   const options = { to, via: 'auto', 'migrate-queues': true, khepri: hasFeature(to, 'khepri_only') };
-  return `With SSH, an upgrade ends the mirroring on its way: ${commandToType('rolling-upgrade', ['plan'], options)}`;
+  return `With SSH, the upgrade itself can end the mirroring: ${commandToType('rolling-upgrade', ['plan'], options)}`;
 }
 
 function conversionAdvice(policies: readonly MirroringPolicy[]): readonly (string | false)[] {

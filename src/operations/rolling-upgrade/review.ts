@@ -70,7 +70,7 @@ export const runSeconds = ({ soak, trial }: RunOptions, turns: number): number =
 export function timeLine(seconds: number, { hookBefore, hookAfter, coldBackup, drainQueues }: RunOptions): string {
   const minutes = Math.ceil(seconds / 60);
   const others = [
-    'copying and catching up on large queues',
+    'the time to copy and synchronise large queues',
     (hookBefore ?? hookAfter) && 'your hooks',
     coldBackup && 'the backups',
     drainQueues && 'emptying the queues',
@@ -105,7 +105,7 @@ export function runChoices({ featureFlags, canary, overrides, via }: RunOptions,
     flags,
     canary === undefined &&
       turns > 1 &&
-      'The nodes follow each other at once. To check the first node yourself: --canary 1',
+      'The run does not wait for you between nodes. To check the first node yourself: --canary 1',
     overrides.length > 0 && `You have accepted the risks of ${overrides.map((name) => `--allow-${name}`).join(', ')}.`,
   ];
 }

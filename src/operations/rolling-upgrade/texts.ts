@@ -14,7 +14,7 @@ export const upgradeTexts: RunTexts = {
   nodeVersions: versionsText,
   nodeProgress: (node) => `${node.standing === 'half-way' ? 'installed, not yet restarted, ' : ''}${leadersText(node)}`,
   course: (options) =>
-    `Each node in turn: ${turnText(options, [...(options.put === undefined ? [] : ['given the file']), 'upgraded'])} ${upgradeEndText(options)}${options.byEngine ? ` ${composeCourse} ${avoidComposeUp}` : ''}`,
+    `Each node in turn: ${turnText(options, [...(options.put === undefined ? [] : ['given the new settings']), 'upgraded'])} ${upgradeEndText(options)}${options.byEngine ? ` ${composeCourse} ${avoidComposeUp}` : ''}`,
   whilePaused: ({ options }) => options.byEngine && avoidComposeUp,
   question: (plan) => `Upgrade ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
   done: (plan) => ({ message: doneText(plan) }),

@@ -158,7 +158,7 @@ async function planVhost(
   const laterType = defaultQueueType ?? (present && defaultQueueTypeOf(present));
   const queues = replacedQueues(migration);
   const details = [
-    `${counted(queues.length, 'queue')}; clients are kept out for about ${duration(predictedSeconds ?? 0)}.`,
+    `${counted(queues.length, 'queue')}; clients cannot connect for about ${duration(predictedSeconds ?? 0)}.`,
     ...(laterType === 'classic' || defaultQueueType === 'quorum' ? [laterQueuesText(laterType)] : []),
     ...((isFull && plan.details) || []),
   ];
@@ -171,7 +171,7 @@ async function planVhost(
     policies: migration.copies.map(({ kind, name }) => ({ kind, vhost, name })),
     details,
   };
-  const ownRun = `--pattern, --drop and --into belong to a migration of its own, before this upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
+  const ownRun = `An upgrade has no --pattern, --drop or --into. To use them, run a separate migration before the upgrade: ${commandToType('migrate-queues plan', [], { vhost })}`;
   const withOwnRun = (verdict: Verdict) => (verdict.rule === 'selection' ? withAdvice(verdict, ownRun) : verdict);
   // Earlier steps enable the plugin and the feature flags. The boot definitions are checked once for the whole way.
   const own = verdicts.filter(({ check }) => !['plugins', 'flags', 'boot-definitions'].includes(check));
@@ -182,7 +182,7 @@ async function planVhost(
 const laterQueuesText = (type: string | undefined): string =>
   type === 'quorum'
     ? 'The default queue type becomes quorum.'
-    : 'Later queues without a type stay classic, and have no replicas (see --default-queue-type).';
+    : 'Queues that are declared afterwards without a type are classic, and have no replicas (see --default-queue-type).';
 
 function policiesStep(policies: readonly MirroringPolicy[], from: string): PoliciesStep {
   const deleted = policies.filter(({ replacements }) => replacements.length === 0);
@@ -221,8 +221,8 @@ export function longerOutage(
 /** Only the operator can tell whether the exchanges may get another policy. */
 export function routingBlocker(policy: MirroringPolicy): readonly Verdict[] {
   if (policy.hidden.length === 0) return [];
-  const problem = `without the ${policyName(policy)}, its exchanges may get a lower policy that changes their routing: ${joinNames(policy.hidden)}`;
+  const problem = `without the ${policyName(policy)}, a policy of lower priority would apply to these exchanges, and may change their routing: ${joinNames(policy.hidden)}`;
   const advice =
-    'Settle which policy these exchanges should have, then limit the mirroring policy with --apply-to queues';
+    'Decide which policy these exchanges should have, then limit the mirroring policy with --apply-to queues';
   return [{ check, level: 'blocker', problem, advice }];
 }

@@ -46,6 +46,8 @@ export function restartBeforeHop(today: Survey, before: FlagsStep | Hop | undefi
       ? !hasFeature(before.from, 'flag_rabbitmq_4_0_0')
       : before?.flags.includes('rabbitmq_4.0.0') === true;
   if (!enablesFlag || !hasFeature(hop.to, 'needs_restart_after_amqp10_plugin') || !hasAmqp10Plugin(today)) return [];
-  const details = ['After the plugin rabbitmq_amqp1_0, 4.3 needs a restart with the flag rabbitmq_4.0.0 enabled.'];
+  const details = [
+    'The nodes have the plugin rabbitmq_amqp1_0. Before 4.3 or later, they must restart once with the feature flag rabbitmq_4.0.0 enabled.',
+  ];
   return [{ state: 'restart', from: hop.from, details }];
 }

@@ -34,7 +34,7 @@ test.each([
   [
     { ...runs('27.3'), ...brings('1:27.3-1', '1:29.1.1+dfsg-1') },
     '4.3.6',
-    /^warning .*27 to 28, not 29\.1\.1, although Debian/,
+    /^warning .*27 to 28 for 4\.3\.6, not 29\.1\.1, although Debian/,
   ],
   [{ ...runs('27.3'), ...brings('1:27.3-1', '1:28.1-1') }, '4.3.6', /^ok/],
   [

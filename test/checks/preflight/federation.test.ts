@@ -53,7 +53,7 @@ const setName = 'rabbitctl set_cluster_name rabbit@mq1';
 
 test('one blocker has the name and then the mode, says when to set them, and shows no password', async () => {
   const found = await stop(unnamed);
-  expect(found).toEqual([expect.stringMatching(/^blocker: .*events.*publishers pause.*\[federation-loss\]$/s)]);
+  expect(found).toEqual([expect.stringMatching(/^blocker: .*events.*Pause the publishers.*\[federation-loss\]$/s)]);
   expect(found.join()).not.toContain('s3cret');
   expect(await remedies(unnamed)).toEqual([setName, keep('west')]);
 });

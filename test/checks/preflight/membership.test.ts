@@ -92,7 +92,7 @@ test.each([
   [1, 'warning: a single node'],
   [2, 'warning: two nodes'],
   [3, 'ok: 3 nodes'],
-  [4, 'warning: 4 nodes: an even number tolerates no more failures than 3'],
+  [4, 'warning: 4 nodes: an even number tolerates no more failures than 3 nodes do'],
   [5, 'ok: 5 nodes'],
 ])('%i nodes', async (count, words) => {
   const members = Array.from({ length: count }, (_, at) => member(`rabbit@mq${at}`));

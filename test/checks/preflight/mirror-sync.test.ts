@@ -18,7 +18,7 @@ test('lists manually synchronised queues with message counts, largest first', as
   ];
   const [waits = ''] = await found(queues);
   expect(waits).toMatch(/^warning: .*many in \/shop \(120000 messages\), few \(9 messages\)/);
-  expect(waits).toMatch(/pauses after 1800 s.*--sync-mirrors/);
+  expect(waits).toMatch(/pauses if that takes more than 1800 s.*--sync-mirrors/);
   const [blocks = ''] = await found(queues, { syncMirrors: true });
   expect(blocks).toMatch(/^warning: the run synchronises .*each queue is blocked meanwhile.*many in \/shop/);
 });

@@ -60,7 +60,7 @@ test.each([
 });
 
 test.each([
-  [{ trial: true }, /^warning: .*never been tested with the hop 4\.3 → 4\.4\. .*until the trial boot has passed/],
+  [{ trial: true }, /^warning: .*never been tested with the hop 4\.3 → 4\.4\. .*has passed its trial boot/],
   [{ trial: false }, /^blocker: .*never been tested.*no trial boot.*\[unknown-series\]$/],
   [{ trial: true, byEngine: true }, /^blocker: .*never been tested.*\[unknown-series\]$/],
 ] as const)('the untested hop with %j', async (options, words) => {

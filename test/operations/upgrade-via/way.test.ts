@@ -107,7 +107,7 @@ describe('the plan', () => {
     ]);
     expect(printed).toMatch(/^For the queues and policies: rabbitctl rolling-upgrade --to 4.3.0 .*--details.* plan$/m);
     expect((await scene.useWith('plan', { details: true })).printed).toMatch(
-      /kept out for about 12.*ha, for classic_queues: {"max-length":5}.*khepri_db moves all metadata.* 7\. /s,
+      /cannot connect for about 12.*ha, for classic_queues: {"max-length":5}.*khepri_db moves all metadata.* 7\. /s,
     );
     expect([milestones(scene), scene.world.parameters.size]).toEqual([[], 0]);
   });

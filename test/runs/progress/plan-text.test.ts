@@ -39,13 +39,13 @@ it('shows the node order, a one-sentence summary and the final steps', () => {
   expect(planText(specs[plan.options.kind], plan, fine)).toBe(`rolling-upgrade of prod to 4.0.9: 3 nodes, one at a time
 
 Versions:  RabbitMQ 4.0.5 → 4.0.9; Erlang unknown
-Time:      about 2 min, or 6 min on busy machines, plus copying and catching up on large queues
+Time:      about 2 min, or 6 min on busy machines, plus the time to copy and synchronise large queues
 Outages:   2 node stops, one at a time; each disconnects that node's clients
 Rollback:  A node can return to its old packages only until the new version has booted on it.
            Take a backup first: rabbitctl backup DIRECTORY
 Questions: The run asks before it starts, and before it enables the target's feature flags. --yes answers both.
 Decisions: Feature flags cannot be disabled again. To leave them off: --feature-flags leave
-           The nodes follow each other at once. To check the first node yourself: --canary 1
+           The run does not wait for you between nodes. To check the first node yourself: --canary 1
 
   1.  rabbit@mq2  4.0.9  4.0.9-1            already done
   2.  rabbit@mq1  4.0.5  4.0.5-5 → 4.0.9-1  0 leaders
