@@ -32,7 +32,7 @@ export async function whatRemains(api: ManagementApi, { way, options }: Plan): P
       `Update the policies in your definitions and scripts. The upgrade ${policyChanges(steps, ['deleted', 'replaced', 'added'])}. To list them: ${commandToType('list_policies', [], { 'all-vhosts': true })}`,
     quorum.length > 0 && `Keep the default queue type quorum in your definitions of ${joinNames(quorum)}.`,
     classic.length > 0 &&
-      `Later queues without a type have no replicas in ${joinNames(classic)}. Let applications declare them with x-queue-type quorum, or look for them after each release: ${isMarked ? commandToType('health') : commandToType('list_queues', ['name', 'type'], { 'all-vhosts': true })}`,
+      `Queues that are declared from now on without a type have no replicas in ${joinNames(classic)}. Let applications declare them with x-queue-type quorum, or look for them after each release: ${isMarked ? commandToType('health') : commandToType('list_queues', ['name', 'type'], { 'all-vhosts': true })}`,
   ].filter(Boolean);
   return tasks.length === 0 ? undefined : lines(remainsHeading, ...tasks.map((task) => `  - ${task}`));
 }
