@@ -42,7 +42,7 @@ withOwnLab({ suite: '3.12', hosts: 3, prefix: 'wa' }, 'from 3.12.13 to 4.3', (la
         });
         process.stdout.write(plan);
         expect(plan).toMatch(
-          /3\.12\.13 → 3\.13\.7.*kept out of [^\n]*shop for .*enables Khepri.*convert the mirrored queues: [^\n]* in shop.*4\.2\.5 → 4\.3\.\d+/s,
+          /3\.12\.13 → 3\.13\.7.*cannot connect to [^\n]*shop for .*enables Khepri.*convert the mirrored queues: [^\n]* in shop.*4\.2\.5 → 4\.3\.\d+/s,
         );
       },
       upgrade: async () => {

@@ -33,7 +33,7 @@ function optionalLines(own: Verdict, all: readonly Verdict[], needed: readonly V
   const file = adds ? put : fileFor(settingsIn(needed.length > 0 ? needed : all));
   const install = (put === undefined || adds ? command?.(file) : undefined) ?? restartWith(file);
   return lines(
-    `In that case, add to the local file ${file}:`,
+    `In that case, add to the local file ${file}${needed.length > 0 && !adds ? ', after the commands of this plan have written it' : ''}:`,
     ...settingsIn([own]).map((line) => `  ${line}`),
     `Then install the file on every node: ${install}`,
   );

@@ -77,5 +77,6 @@ function underOneMark(group: readonly Verdict[], topic: string, members: number)
   );
   const items = lines.map((line) => `- ${line.replaceAll('\n', '\n  ')}`);
   const problem = lines.length === 1 ? lines : [`${headings[topic]}:`, ...items];
-  return { check: topic, level: 'warning', problem: problem.join('\n') };
+  const check = group.every((one) => one.check === group[0]?.check) ? group[0]?.check : undefined;
+  return { check: check ?? topic, level: 'warning', problem: problem.join('\n') };
 }

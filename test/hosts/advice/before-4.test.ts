@@ -30,7 +30,7 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'adv' }, 'the advice before an upg
     await run('set_policy', 'mirrors', '^m', mirroring(), '--apply-to', 'queues');
     await run('declare_queue', 'mirrored');
     expect(await follow('rolling-upgrade plan --to --via --migrate-queues', plan)).toMatch(
-      /kept out of \/ .*virtual host \/: 1 queue/s,
+      /cannot connect to \/ .*virtual host \/: 1 queue/s,
     );
     await run('delete_queue', 'mirrored');
     await run('clear_policy', 'mirrors');
