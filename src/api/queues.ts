@@ -123,6 +123,26 @@ export async function* queueItemsWithDown(
   yield [...listed, ...unlisted.map((queue) => ({ ...queue, state: 'down' }))];
 }
 
+/**
+ * With Mnesia, a queue that no node has started since the cluster's boot is only in the list with totals. One queue that
+ * hangs blocks that list, so this gives up after 5 s and returns none.
+ */
+export async function listDownQueues(
+  api: ManagementApi,
+  vhost: string,
+  columns: readonly string[],
+): Promise<readonly Queue[]> {
+  const wanted = columnList([...new Set(['vhost', 'name', 'state', ...columns])]);
+  const query = { columns: wanted, disable_stats: true, enable_queue_totals: true };
+  try {
+    const queues = expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline: 5000 }));
+    return queues.filter(({ state }) => state === 'down');
+  } catch (error) {
+    if (!(error instanceof TimedOut)) throw error;
+    return [];
+  }
+}
+
 /** Streaming version of `listQueues`, with the placement that the statistics report. */
 export function queueItems(api: ManagementApi, vhost: string | undefined, columns?: readonly string[]): Items<Queue> {
   const query = {

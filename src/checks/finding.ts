@@ -34,6 +34,7 @@ export const checkNeeds = {
   mirrors: 'any-node',
   leases: 'any-node',
   'metadata-store': 'own-answer',
+  inventory: 'own-answer',
   'queue-length': 'any-node',
   unacknowledged: 'any-node',
   unroutable: 'any-node',

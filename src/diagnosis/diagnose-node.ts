@@ -1,4 +1,4 @@
-import { checkDeadReplicas } from '../checks/queues/dead-replicas.js';
+import { checkDeadReplicas } from '../checks/inventory/inventory.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { collectFacts } from './collect-facts.js';
 import { diagnose } from './diagnose.js';

@@ -1,7 +1,6 @@
 import type { Snapshot } from '../checks/facts/snapshot.js';
 import { type CheckName, type HealthFinding, namesOf, subjectsNamed, worstOf } from '../checks/finding.js';
 import { hangs } from '../checks/nodes/reach.js';
-import { withDeadReplicas } from '../checks/queues/dead-replicas.js';
 import { askHttp, collectFacts, type HttpAnswer } from '../diagnosis/collect-facts.js';
 import { diagnose } from '../diagnosis/diagnose.js';
 import { type NodeFacts, usesKhepri } from '../diagnosis/facts.js';
@@ -42,14 +41,13 @@ export async function factsForCauses(
 /** Replaces the findings about a node that is down or apart with its diagnosis. */
 export async function withCauses(
   found: readonly HealthFinding[],
-  { nodes, apiOnly }: Snapshot,
+  { nodes }: Snapshot,
   facts: readonly NodeFacts[],
   skipped: readonly string[],
 ): Promise<readonly HealthFinding[]> {
   const symptoms = symptomsIn(found, skipped);
   const suspects = suspectsOf(symptoms, nodes);
-  if (nodes.some(hangs)) return found;
-  if (suspects.length === 0) return apiOnly ? found : withDeadReplicas(found, nodes);
+  if (nodes.some(hangs) || suspects.length === 0) return found;
   const incidents = suspects
     .flatMap((name) => diagnose(name, facts) ?? [])
     .filter(({ cause }) => cause !== 'lost-majority');

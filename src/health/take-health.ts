@@ -1,5 +1,6 @@
 import { ProxyFailed } from '../api/errors.js';
 import type { ManagementApi } from '../api/management-api.js';
+import { systemClock } from '../async/clock.js';
 import { checkChannelLimits } from '../checks/applications/channel-limit.js';
 import { hiddenVhosts } from '../checks/facts/missing-data.js';
 import { eachNode } from '../checks/facts/node-queries.js';
@@ -15,6 +16,8 @@ import {
 } from '../checks/facts/snapshot.js';
 import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features/features.js';
 import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
+import { checkInventory, withoutSymptoms } from '../checks/inventory/inventory.js';
+import { checkFederation, checkShovels } from '../checks/inventory/links.js';
 import { checkClocks } from '../checks/machine/clock.js';
 import { withDiskUse } from '../checks/machine/disk-use.js';
 import { checkMemoryLimits } from '../checks/machine/memory-limit.js';
@@ -28,7 +31,6 @@ import { checkVersions } from '../checks/nodes/versions.js';
 import { checkVhostsOfCluster, withVhostsFirst } from '../checks/nodes/vhosts.js';
 import { checkNamedQueues, checkQueues, flowChecks, type NamedQueues } from '../checks/queues/queues.js';
 import { checkMetadataStore, checkQuorumOfNodes } from '../checks/queues/quorum.js';
-import { checkFederation, checkShovels } from '../checks/topology/links.js';
 import { checkUnroutable } from '../checks/topology/unroutable.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
@@ -55,8 +57,9 @@ const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => 
   [['vhosts'], checkVhostsOfCluster],
   [['leaders', 'mirrors', 'leases', 'queue-length', 'unacknowledged', ...flowChecks], checkQueues],
   [['unroutable'], checkUnroutable],
-  [['shovels'], checkShovels],
-  [['federation'], checkFederation],
+  [['shovels'], (snapshot) => checkShovels({ ...snapshot, sleep: systemClock.sleep })],
+  [['federation'], (snapshot) => checkFederation({ ...snapshot, sleep: systemClock.sleep })],
+  [['inventory'], checkInventory],
   [['quorum'], checkQuorumOfNodes],
   [['metadata-store'], (snapshot) => eachNode(askedDirectly(snapshot), 'metadata-store', checkMetadataStore)],
   [['metadata-store'], (snapshot) => checkClusterIds(askedDirectly(snapshot))],
@@ -138,7 +141,7 @@ async function judgeNodes(
   if (answering(nodes).some(({ name }) => record?.nodes.includes(name)))
     return judgeNodes(cluster, known, entry, options, record);
   const [repair] = facts.flatMap(({ machine }) => (machine?.repair ? runUnderWay(machine.repair) : []));
-  const explained = diagnoses ? await withCauses(found, snapshot, facts, skip) : found;
+  const explained = withoutSymptoms(diagnoses ? await withCauses(found, snapshot, facts, skip) : found);
   const measurable = options.diagnoses && !skip.includes('alarms') ? nodes : [];
   const measured = await Promise.all(explained.map((finding) => withDiskUse(finding, measurable)));
   const attributed = await Promise.all(

@@ -101,6 +101,8 @@ export function nodeOf(name: string, members: readonly string[], facts: Facts = 
     const time = (Date.now() / 1000 + (facts.ahead ?? 0)).toFixed(9);
     if (argv.includes('/proc')) return { ...ended, stdout: `${time}\n${facts.cgroup ?? 'limit max\nend\n'}` };
     const command = Object.keys(facts.tools ?? {}).find((word) => argv.includes(word));
+    if (command === undefined && argv.join().includes('replicas_asked'))
+      return { ...ended, stdout: 'replicas_asked\n' };
     if (command === undefined) throw new CheckFailed(`${name} has no such tool`, { node: name });
     return { stdout: '', ...ended, ...facts.tools?.[command] };
   };

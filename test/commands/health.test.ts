@@ -37,13 +37,13 @@ const long = {
 test('exits with 0 and counts the passed checks', async () => {
   const { code, stdout } = await health({});
   expect(code).toBe(0);
-  expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run, 2 not checked');
-  expect(stdout).toContain('34 checks passed: reach, members,');
+  expect(stdout.split('\n')[0]).toBe('lab: ok, 1 of 1 node run, 3 not checked');
+  expect(stdout).toContain('36 checks passed: reach, members,');
   expect(stdout).toContain('\n  · clock: this check needs SSH, which --api-only forbids\n');
 });
 
 test('exits with 1 on a warning, and escapes control characters in names', async () => {
-  const { code, stdout } = await health(long, { flags: { skip: 'clock' } });
+  const { code, stdout } = await health(long, { flags: { skip: 'clock,inventory' } });
   expect(code).toBe(1);
   expect(stdout).toContain('lab: warning, 1 of 1 node run, 1 warning\n\n  ! queue-length: queues have more than');
   expect(stdout).toContain('a\\e[31m|b (2,000)\n      If the consumers of a\\e[31m|b work');
@@ -53,7 +53,7 @@ test('exits with 2 on a critical finding, and lists the worst first', async () =
   const { code, stdout } = await health({ ...long, ...alarm });
   expect(code).toBe(2);
   expect(stdout).toMatch(
-    /^lab: critical, .*1 critical, 1 warning, 2 not checked\n\n {2}✗ alarms rabbit@mq1: .*\n( {6}.*\n)+\n {2}! queue-length/,
+    /^lab: critical, .*1 critical, 1 warning, 3 not checked\n\n {2}✗ alarms rabbit@mq1: .*\n( {6}.*\n)+\n {2}! queue-length/,
   );
 });
 
@@ -98,17 +98,18 @@ test('JSON', async () => {
     ],
     not_checked: [
       { check: 'memory-limit', node: null },
+      { check: 'inventory', node: null },
       { check: 'clock', node: null },
     ],
   });
 });
 
 test('prints a line with measurements for Nagios', async () => {
-  const flags = { nagios: true, skip: 'clock' };
+  const flags = { nagios: true, skip: 'clock,inventory' };
   const healthy = await health({}, { flags });
   expect(healthy.code).toBe(0);
   expect(healthy.stdout).toMatch(
-    /^RABBITMQ OK - lab: 1 of 1 nodes run; 27 checks passed \| 'nodes'=1 .*'connections'=1 /,
+    /^RABBITMQ OK - lab: 1 of 1 nodes run; 29 checks passed \| 'nodes'=1 .*'connections'=1 /,
   );
   expect(healthy.stdout).toContain("'rabbit@mq1 memory'=1.2%;80;95;0;100");
   const { code, stdout } = await health({ ...long, ...alarm }, { flags });
@@ -198,7 +199,7 @@ test('--queues can name any queues', () => {
 });
 
 test.each([
-  [[{ name: 'a', consumers: 2 }], 0, '36 checks passed'],
+  [[{ name: 'a', consumers: 2 }], 0, '38 checks passed'],
   [[{ name: 'a', consumers: 1 }], 2, 'consumers: a has 1 of 2'],
   [[{ name: 'b', consumers: 2 }], 2, 'queues: a does not exist'],
   [[{ name: 'a' }], 1, 'reports no count for a'],

@@ -35,7 +35,7 @@ async function monitor(rounds: readonly Answers[], options: Partial<MonitorOptio
   const worst = await monitorHealth(
     { ...clusterOf([node], [name]), named: async () => [node] },
     {
-      checks: { limits: usualLimits, skip: ['clock'], apiOnly: true },
+      checks: { limits: usualLimits, skip: ['clock', 'inventory'], apiOnly: true },
       ...{ every: 30_000, duration: (rounds.length - 1) * 30_000, record: undefined, onChange: undefined },
       ...{ output: 'lines' as const, colour: false, signal: new AbortController().signal },
       clock: { now: () => now, sleep, every: () => () => {} },

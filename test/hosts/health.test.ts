@@ -35,7 +35,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     expect({ code, level, notChecked, passed }).toMatchObject({ code: 0, level: 'ok', notChecked: [] });
     // The messages of an earlier test file may still cause a note, which is no passed check.
     const mayBeAbsent = ['memory-limit', 'unroutable', 'dropped', 'unconsumed', 'unaccounted', 'full'];
-    expect(passed.filter((check) => !mayBeAbsent.includes(check))).toHaveLength(32);
+    expect(passed.filter((check) => !mayBeAbsent.includes(check))).toHaveLength(33);
     const { code: nagios, stdout } = await operator.run('health', '--nagios', '--disk', '1');
     expect({ nagios, stdout }).toMatchObject({
       nagios: 0,

@@ -172,13 +172,14 @@ export async function checkPeers(
   const first = answers[0];
   // If HTTP does not report drained nodes, one node tool call reports them for all members.
   const reportedDrained = first === undefined ? new Set<string>() : await drainedNodes(first.peer, first.views);
+  const booted = answers.filter(({ isBooted }) => isBooted).map(({ peer }) => peer.name);
   for (const { peer, views, isBooted } of answers) {
     // With Mnesia, the members report a node as running while it still boots.
     if (isBooted === false) return `${peer.name} has not finished booting`;
     const staying = views.filter(({ name }) => name !== leavingNode);
     const drained = new Set([...reportedDrained, ...views.filter((view) => view.drained).map(({ name }) => name)]);
     if (leavingNode !== undefined) drained.delete(leavingNode);
-    const problem = problemIn(staying, drained, [member.name, ...outside], all);
+    const problem = problemIn(staying, drained, [member.name, ...outside], all, booted);
     if (problem !== undefined) return `${peer.name} reports: ${problem}`;
   }
   // Report failed requests last: the other nodes' view of an unreachable node is more informative.
@@ -210,6 +211,7 @@ function problemIn(
   drained: ReadonlySet<string>,
   [current, ...outside]: readonly string[],
   all: readonly string[],
+  booted: readonly string[],
 ): string | undefined {
   const names = views
     .map(({ name }) => name)
@@ -217,6 +219,9 @@ function problemIn(
     .toSorted();
   if (names.join() !== all.join()) return `the members are ${names.join(', ')}`;
   const down = views.filter(({ name, running }) => name !== current && !running).map(({ name }) => name);
+  const apart = down.filter((name) => booted.includes(name));
+  if (apart.length > 0)
+    return `it does not see ${apart.join(', ')}, although RabbitMQ runs there: the cluster may be partitioned. To find the cause: ${commandToType('doctor')}`;
   if (down.length > 0) {
     const lines = down.map((name) => commandToType('start-node', [name])).join('; ');
     return `${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} down. First start ${down.length === 1 ? 'it' : 'them'}: ${lines}`;

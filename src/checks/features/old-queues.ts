@@ -9,7 +9,7 @@ import { script } from '../../ssh/script.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { joinQueueNames } from '../finding.js';
-import { decodeQueue } from '../queues/dead-replicas.js';
+import { decodeQueue } from '../inventory/ask-node.js';
 
 /** A quorum queue that rabbitmq_4.0.0 would ruin. */
 export interface OldQueue {

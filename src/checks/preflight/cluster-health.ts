@@ -4,15 +4,16 @@ import { asUnknown } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasKhepri } from '../../versions/khepri.js';
+import type { NamedNode } from '../facts/node-queries.js';
 import { viewFrom } from '../facts/views.js';
 import { type HealthFinding, joinNames, joinTexts, queueName, queueSubjects } from '../finding.js';
+import { checkDeadReplicas, takeInventory, withDeadReplicas } from '../inventory/inventory.js';
 import { compareClusterIds } from '../nodes/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../nodes/lost-majority.js';
 import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.js';
 import { alarmFinding, clusterAlarms } from '../nodes/resources.js';
 import { checkVhosts } from '../nodes/vhosts.js';
 import { joinQueues } from '../queue-list.js';
-import { checkDeadReplicas, withDeadReplicas } from '../queues/dead-replicas.js';
 import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queues/mirrors.js';
 import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues/queues.js';
 import {
@@ -60,7 +61,9 @@ export const membership: Check = async (survey) => {
 
 /** Without a majority, no member can be removed, so the usual advice for a node that is down would go in a circle. */
 async function describeDisagreements(found: readonly Disagreement[], survey: Survey): Promise<readonly RunFinding[]> {
-  const usual = found.map((one) => asBlocker(disagreementFinding(one)));
+  const usual = found.map(
+    (one) => (one.kind === 'down' && mayBeCutOff(one.node, survey)) || asBlocker(disagreementFinding(one)),
+  );
   const [via] = answeringMembers(survey.members);
   if (via === undefined || found.length === 0 || found.some(({ kind }) => kind !== 'down')) return usual;
   // The survey may omit a joining or leaving node.
@@ -70,12 +73,25 @@ async function describeDisagreements(found: readonly Disagreement[], survey: Sur
   const running = views.filter((view) => view.running).map(({ name }) => name);
   if (!hasLostMajority(running, members, needsMajority(survey))) return usual;
   return [
-    ...found.map(({ node }) => ({
-      ...blocker('is down', '\n', `Start it: ${commandToType('start-node', [node])}`),
-      node,
-    })),
+    ...found.map(
+      ({ node }) =>
+        mayBeCutOff(node, survey) ?? {
+          ...blocker('is down', '\n', `Start it: ${commandToType('start-node', [node])}`),
+          node,
+        },
+    ),
     blocker(lostMajorityMessage(running, members), '\n', goneForGoodAdvice(running, members)),
   ];
+}
+
+/** A node that is cut off may fail to answer over HTTP too. Only its machine then shows that it runs. */
+function mayBeCutOff(node: string, { members }: Survey): RunFinding | undefined {
+  if (members.find(({ name }) => name === node)?.probe?.service !== 'active') return undefined;
+  const advice = lines(
+    `To find out which: ${commandToType('doctor', [node])}`,
+    `If only RabbitMQ was stopped there, as by stop_app: ${commandToType('start-node', [node])}`,
+  );
+  return { ...blocker('is down or cut off from the other members: its process still runs', '\n', advice), node };
 }
 
 /** Asks only one node: all nodes share the maintenance status. */
@@ -134,7 +150,7 @@ export const initialSync: Check = async (survey) => {
     if (!(await initialSyncPending(member))) return [];
     // The node's check also fails for a dead replica, which no waiting brings back.
     const dead = (await checkDeadReplicas(member).catch(asUnknown)) ?? [];
-    if (dead.length > 0) return dead.map(asBlocker);
+    if (dead.some(({ check }) => check === 'quorum')) return dead.map(asBlocker);
     const waiting = blocker('new replicas of quorum queues are still synchronising', ': ', 'wait until they finish');
     return [{ ...waiting, node: name, lasting: 'transient' }];
   });
@@ -181,6 +197,27 @@ async function checkKhepriGroup({ members, flags }: Survey): Promise<MemberFindi
   const unread = ids.notChecked.map(({ node, reason }) => notChecked(reason, node));
   return { found: [...found, ...ids.found.map(asBlocker), ...unread], all: all && joined.length === members.length };
 }
+
+/**
+ * Before a join: what is declared runs on the members, and on the `joined` nodes of an earlier attempt. Only a node with a
+ * stream coordinator of its own blocks, because the run would wait for it for ever.
+ */
+export const inventory =
+  (joined: readonly NamedNode[] = []): Check =>
+  async ({ members }) => {
+    const asked = [...answeringMembers(members).map(({ member }) => member), ...joined];
+    const { found, notChecked: unread } = await takeInventory(asked);
+    const findings = found.map((one): RunFinding => {
+      const isApart = one.check === 'inventory' && one.cause === 'dead-replicas';
+      return { ...asBlocker(one), level: isApart ? 'blocker' : 'warning' };
+    });
+    // Other checks name what hinders the comparison, such as a node that is down and is being replaced.
+    return toVerdicts(
+      'inventory',
+      findings,
+      unread.length > 0 ? '' : 'what is declared runs, and nothing is left over',
+    );
+  };
 
 const transientBlocker = (finding: HealthFinding): RunFinding => asBlocker({ ...finding, lasting: 'transient' });
 

@@ -1,5 +1,5 @@
 import { type Disagreement, disagreementFinding, majorityOf } from '../../checks/nodes/membership.js';
-import { membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
+import { inventory, membership, metadataStore, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks, ramSupport } from '../../checks/preflight/joining-node.js';
 import { reach } from '../../checks/preflight/reach.js';
 import { asBlocker, type Check, missingDataBlockers, toVerdicts } from '../../checks/preflight/verdict.js';
@@ -55,7 +55,11 @@ export const addNode: Procedure<AddNodePlan> = {
     // If the queues could not be listed, replicas may be missing: do not report "nothing to do".
     const unlisted =
       options.withReplicas === true ? toVerdicts('replicas', missingDataBlockers(survey, 'queues'), '', false) : [];
-    const verdicts = nothingToDo ? unlisted : await preflight(survey, options, checksOf(joiningNodes, joined, options));
+    const checks = {
+      ...checksOf(joiningNodes, joined, options),
+      inventory: inventory(outsiders.filter(({ name }) => joined.includes(name))),
+    };
+    const verdicts = nothingToDo ? unlisted : await preflight(survey, options, checks);
     const names = members.map(({ name }) => name);
     const all = [...names, ...outsiders.map(({ name }) => name)];
     const afterwards = predictFaultTolerance(survey, {

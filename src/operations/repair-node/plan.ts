@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { listNodes } from '../../api/nodes.js';
 import { joinNames, queueSubjects } from '../../checks/finding.js';
+import { isStreamCoordinator, listRepairable } from '../../checks/inventory/ask-node.js';
 import { membership } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
@@ -12,7 +13,6 @@ import {
   toVerdicts,
   uncheckedBlocker,
 } from '../../checks/preflight/verdict.js';
-import { isStreamCoordinator, listDeadReplicas } from '../../checks/queues/dead-replicas.js';
 import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
 import {
   copiesIn,
@@ -53,7 +53,7 @@ import {
   withoutStreamsOf,
 } from './node-data.js';
 import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.js';
-import { rebuildBlockers } from './rebuild-replicas.js';
+import { isLeftOver, rebuildBlockers, replicaKey } from './rebuild-replicas.js';
 
 type Checks = Readonly<Record<string, Check>>;
 
@@ -133,13 +133,15 @@ async function planRebuild(
     running ? [] : name,
   );
   const peers = members.filter(({ name }) => !down.includes(name));
-  const [survey, data, baseline, copies, dead] = await Promise.all([
+  const [survey, data, baseline, copies, differences] = await Promise.all([
     takeSurvey(cluster, peers, options),
     readDataContents(member),
     peers.length === members.length ? readBaseline(cluster, members) : undefined,
     listLiveCopiesOn(member.name, peers[0] ?? member),
-    isAll ? [] : listDeadReplicas(member.node),
+    isAll ? [] : listRepairable(member.node),
   ]);
+  const leftOver = differences.filter(isLeftOver);
+  const dead = differences.filter((one) => !isLeftOver(one));
   const coordinator = dead.filter(isStreamCoordinator);
   const deadKeys = new Set(dead.map(queueKey));
   const queues = copies.filter((queue) => queue.type === 'quorum' && (isAll || deadKeys.has(queueKey(queue))));
@@ -150,7 +152,7 @@ async function planRebuild(
         ({ node }) => node !== member.name,
       ),
     ...(isAll && { broker: canBeManaged(member) }),
-    ...((isAll || queues.length > 0) && {
+    ...((isAll || queues.length + leftOver.length > 0) && {
       'data-directory': () => toVerdicts('data-directory', obstacles(data), 'the data can be set aside'),
     }),
     majority: () =>
@@ -164,9 +166,10 @@ async function planRebuild(
     ...(plan.details ?? []),
     `Quorum queues that get a new replica on it: ${queues.length}.`,
     ...(coordinator.length > 0 ? ['The stream coordinator gets a new replica on it.'] : []),
-    ...(queues.length > 0 || isAll ? [`The old files go to ${asideText(data.directory)}.`] : []),
+    ...(leftOver.length > 0 ? [`Replicas of deleted queues that are removed: ${leftOver.length}.`] : []),
+    ...(queues.length + leftOver.length > 0 || isAll ? [`The old files go to ${asideText(data.directory)}.`] : []),
   ];
-  const replicas = [...queues, ...coordinator].map(queueKey);
+  const replicas = [...queues.map(queueKey), ...[...coordinator, ...leftOver].map(replicaKey)];
   return withBaseline({ verdicts, plan: { ...plan, details, replicas } }, baseline);
 }
 

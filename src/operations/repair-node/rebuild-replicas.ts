@@ -1,9 +1,14 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
 
-import { joinNames, messageOf } from '../../checks/finding.js';
+import { joinNames, messageOf, queueName } from '../../checks/finding.js';
+import {
+  type Difference,
+  isStreamCoordinator,
+  listRepairable,
+  streamCoordinator,
+} from '../../checks/inventory/ask-node.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { isStreamCoordinator, listDeadReplicas, streamCoordinator } from '../../checks/queues/dead-replicas.js';
 import {
   isOnlyOn,
   listRecordedCopies,
@@ -18,6 +23,7 @@ import type { NodeContext } from '../../runs/engine/node-turn.js';
 import { assertPlannedCluster } from '../../runs/membership/ask-members.js';
 import { changeReplicas } from '../../runs/membership/change-replicas.js';
 import { needsNodeForMajority, readLiveCopies } from '../../runs/membership/leave-steps.js';
+import { binaryOf, callInBatches } from '../../runs/steps/broker-calls.js';
 import { runCtl, runStepTool } from '../../runs/steps/node-tool.js';
 import { commandToType } from '../../text/advice.js';
 import { keepReplicaFiles, readDataContents } from './node-data.js';
@@ -75,22 +81,49 @@ async function removeReplicas(context: Context, only?: ReadonlySet<string>): Pro
 /** Leaves the replicas alone that run by now, such as those that an earlier attempt has added. */
 export async function removeDeadReplicas(context: Context): Promise<void> {
   const planned = new Set(context.engine.plan.replicas);
-  const all = (await listDeadReplicas(context.member.node)).filter((queue) => planned.has(queueKey(queue)));
-  if (all.some(isStreamCoordinator))
-    await runStepTool(context, context.member, 'rabbitmqctl', 'eval', leaveCoordinator);
-  const dead = all.filter((queue) => !isStreamCoordinator(queue));
-  if (dead.length === 0) return;
+  const { member } = context;
+  const all = (await listRepairable(member.node)).filter((one) => planned.has(replicaKey(one)));
+  if (all.some(isStreamCoordinator)) await runStepTool(context, member, 'rabbitmqctl', 'eval', leaveCoordinator);
+  const replicas = all.filter((one) => !isStreamCoordinator(one));
+  if (replicas.length === 0) return;
   await keepReplicaFiles(
     context,
-    dead.map(({ folder }) => folder),
+    replicas.map(({ detail }) => detail),
   );
-  await removeReplicas(context, new Set(dead.map(queueKey)));
+  const callOf = ({ detail }: Difference) => `${deleteReplica}(${binaryOf(detail)})`;
+  for await (const batch of callInBatches(context, { items: replicas.filter(isLeftOver), callOf, on: member }))
+    for (const { item, failure } of batch)
+      if (failure !== undefined)
+        throw new Paused(
+          context.state,
+          `the old replica of ${queueName(item.vhost, item.name)} was not removed: ${failure}`,
+          { node: member.name },
+        );
+  const dead = replicas.filter((one) => !isLeftOver(one));
+  if (dead.length > 0) await removeReplicas(context, new Set(dead.map(queueKey)));
 }
+
+export const isLeftOver = ({ kind }: Difference): boolean => kind === 'left_replica';
+
+/** A left-over replica is planned by its directory, because a queue with its name must not get a new replica. */
+export const replicaKey = (one: Difference): string =>
+  queueKey(isLeftOver(one) ? { vhost: '', name: one.detail } : one);
 
 export const coordinatorKey = queueKey(streamCoordinator);
 
-const leaveCoordinator =
-  '{ok, _, _} = ra:remove_member([{rabbit_stream_coordinator, N} || N <- rabbit_nodes:list_running(), N =/= node()], {rabbit_stream_coordinator, node()}, 30000), ok.';
+const deleteReplica = [
+  '(fun(Id) -> try ra:force_delete_server(quorum_queues, {ra_directory:name_of(quorum_queues, Id), node()})',
+  'catch error:undef -> ra:force_delete_server({ra_directory:name_of(Id), node()}) end end)',
+].join(' ');
+
+/** The node's own data goes last, and only if the other nodes' coordinator has confirmed that it does not count the node. */
+const leaveCoordinator = [
+  'Own = {rabbit_stream_coordinator, node()},',
+  'Others = [{rabbit_stream_coordinator, N} || N <- nodes(), is_pid(rpc:call(N, erlang, whereis, [rabbit_stream_coordinator], 5000))],',
+  '{ok, Members, _} = ra:members(Others, 30000),',
+  'lists:member(Own, Members) andalso ({ok, _, _} = ra:remove_member(Others, Own, 30000)),',
+  'ra_directory:uid_of(coordination, rabbit_stream_coordinator) =:= undefined orelse (ok = ra:force_delete_server(coordination, Own)), ok.',
+].join(' ');
 
 /** The stream coordinator adds a node that it lacks within 30 s. */
 export function awaitCoordinator({ member, wait }: Context): Promise<void> {

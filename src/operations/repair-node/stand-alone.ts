@@ -1,4 +1,4 @@
-import { decodeQueue } from '../../checks/queues/dead-replicas.js';
+import { decodeQueue } from '../../checks/inventory/ask-node.js';
 import { queueTitle } from '../../checks/survey/queue-copies.js';
 import { CheckFailed } from '../../errors.js';
 import type { ToolNode } from '../../queues/ask-queues.js';

@@ -25,7 +25,7 @@ const repairCourses = {
   'rebuild-all':
     'The node is stopped, and its quorum queues remove their replicas on it. Only the data of these queues is moved aside: its classic queues and streams stay. It then starts, and gets new replicas from the others.',
   'rebuild-dead':
-    'The node stays in service. The files of its dead replicas are kept aside. Each of these queues then removes its replica on the node, and gets a new one from the others.',
+    'The node stays in service. The files of its dead replicas are kept aside. Each of these queues then removes its replica on the node, and gets a new one from the others. A replica of a deleted queue is only removed.',
 } as const;
 
 const goneNames = ({ options }: RepairPlan): string => options.gone?.join(' and ') ?? '';

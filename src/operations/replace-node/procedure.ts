@@ -1,7 +1,7 @@
 import { getGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import { viewFrom } from '../../checks/facts/views.js';
-import { membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
+import { inventory, membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
 import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
 import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.js';
 import { reach } from '../../checks/preflight/reach.js';
@@ -190,7 +190,7 @@ function checksOf(
     versions,
     vhosts,
     'metadata-store': metadataStore,
-    ...(joiningNodes.length > 0 && joiningNodeChecks(joiningNodes)),
+    ...(joiningNodes.length > 0 && { inventory: inventory(), ...joiningNodeChecks(joiningNodes) }),
     ...replacedChecks(leavingNode),
   };
 }

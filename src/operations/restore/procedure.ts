@@ -11,6 +11,7 @@ import { applyOverrides } from '../../runs/preflight/preflight.js';
 import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { reportInventory } from '../../runs/steps/report-inventory.js';
 import { missingFileVerdicts } from './missing-files.js';
 import type { RestoreOptions, RestorePlan } from './options.js';
 import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.js';
@@ -77,7 +78,10 @@ export const restore: Procedure<RestorePlan> = {
   before: (engine) => saveInitialDefinitions(engine, {}),
   takeTurn: turnRunner(restoreTurn),
   after: async (engine) => {
-    await runClusterState(engine, 'verify', () => verifyRestored(engine));
+    await runClusterState(engine, 'verify', async () => {
+      await verifyRestored(engine);
+      await reportInventory(engine);
+    });
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   // A restore starts no jobs, and one of definitions needs no login to the machine.

@@ -43,7 +43,8 @@ export async function listExchangeLinks(api: ManagementApi, all: readonly Policy
   });
 }
 
-function upstreamsOf(definition: Readonly<Record<string, unknown>>, parameters: readonly Parameter[]) {
+/** The upstreams that a policy selects among the parameters of its virtual host. */
+export function upstreamsOf(definition: Readonly<Record<string, unknown>>, parameters: readonly Parameter[]) {
   const {
     'federation-upstream': only,
     'federation-upstream-set': set,

@@ -16,6 +16,7 @@ import { isAccepted } from '../engine/consent.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { waitUntil } from '../engine/wait-until.js';
 import { verdictEvent } from '../records/event.js';
+import { reportInventory } from './report-inventory.js';
 
 /** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */
 const missingGraceMs = 10_000;
@@ -57,6 +58,7 @@ export async function verify(engine: Engine, timeout: number): Promise<void> {
       if (!(error instanceof TimedOut) || now === undefined) throw error;
     });
   if (now === undefined) return;
+  await reportInventory(engine);
   if (before === undefined) {
     engine.emit(notCompared(engine));
     return;

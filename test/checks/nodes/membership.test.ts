@@ -11,7 +11,7 @@ const refused = new ApiUnavailable('refused', 'nothing listens on mq3:15672', { 
 test('passes a healthy cluster', async () => {
   const report = await healthOf();
   expect(report).toMatchObject({ level: 'ok', findings: [], notChecked: [], totals: { connections: 1 } });
-  expect(report.passed).toHaveLength(31);
+  expect(report.passed).toHaveLength(32);
   expect(report.nodes.map(({ name, running, version }) => ({ name, running, version }))).toEqual(
     three.map((name) => ({ name, running: true, version: '4.0.5' })),
   );

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { checkNames } from '../../../src/checks/finding.js';
 import { failed, findingLines, healthOf, three } from '../clusters.js';
 
-const skip = checkNames.filter((name) => name !== 'quorum');
+const skip = checkNames.filter((name) => name !== 'quorum' && name !== 'inventory');
 const queues = [{ name: 'orders', vhost: '/', type: 'quorum', members: three, online: three }];
 const answers = {
   'GET health/checks/node-is-quorum-critical': failed({ queues: [{ name: 'orders', virtual_host: '/' }] }),

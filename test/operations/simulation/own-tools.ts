@@ -40,6 +40,7 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
+      if (words.some((word) => word.includes('replicas_asked'))) return { stdout: 'replicas_asked\n' };
       if (words.some((word) => word.includes('quorum_relaxed_checks'))) machineOf(node).relaxedBroker = node.broker;
       if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node, words.join(' '));
       if (words.some((word) => word.includes('rabbit_amqqueue:delete('))) return deleteQueues(world, words.join(' '));

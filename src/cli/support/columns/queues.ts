@@ -1,6 +1,6 @@
 import type { ManagementApi } from '../../../api/management-api.js';
 import { hasStatisticsDisabled } from '../../../api/overview.js';
-import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../../api/queues.js';
+import { isStatisticsColumn, listDownQueues, listQueues, type Queue, queueItems } from '../../../api/queues.js';
 import { prefetchOrEmpty } from '../../../api/refusals.js';
 import { type Items, prefetchFirstBatch } from '../../../async/items.js';
 import { NotOverHttp } from '../../../errors.js';
@@ -144,15 +144,24 @@ async function* streamWithTotals(api: ManagementApi, vhost: string, fields: read
   const rest: Queue[] = [];
   // The statistics can name a former replica for minutes. `listQueues` corrects them by the queue's record.
   const hasPlacement = fields.some((field) => ['members', 'leader', 'online'].includes(field));
-  const batches = hasPlacement
-    ? [await listQueues(api, vhost, [...fields, 'members'])]
-    : queueItems(api, vhost, fields);
+  const batches = hasPlacement ? [await listWithPlacement(api, vhost, fields)] : queueItems(api, vhost, fields);
   for await (const batch of batches) {
     if (rest.length === 0 && batch.every(hasTotals)) yield batch;
     // The rest waits for the second answer: their order is the server's.
     else rest.push(...batch);
   }
   if (rest.length > 0) yield fillMissing(rest, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
+}
+
+/** Who asks for the state and the replicas looks for queues that are down, and the statistics omit some of those. */
+async function listWithPlacement(api: ManagementApi, vhost: string, fields: readonly string[]) {
+  const columns = [...fields, 'members'];
+  const [listed, down] = await Promise.all([
+    listQueues(api, vhost, columns),
+    fields.includes('state') ? listDownQueues(api, vhost, columns) : [],
+  ]);
+  const names = new Set(listed.map(({ name }) => name));
+  return [...listed, ...down.filter(({ name }) => !names.has(name))];
 }
 
 /** Fills missing fields from the second response. */

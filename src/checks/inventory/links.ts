@@ -13,6 +13,8 @@ import { firstNode } from '../facts/node-queries.js';
 import { answering, type Snapshot } from '../facts/snapshot.js';
 import {
   type HealthFinding,
+  type HealthNote,
+  joinQueueNames,
   joinTexts,
   mergeOutcomes,
   notChecked,
@@ -20,37 +22,100 @@ import {
   outcome,
   queueName,
 } from '../finding.js';
+import { compareLinks, describeLinks } from './declared-links.js';
+import { erlangText } from './texts.js';
 
-/** Finds shovels that do not run. */
-export const checkShovels = (snapshot: Snapshot): Promise<Outcome> =>
-  withPlugin(snapshot, 'shovels', 'shovel', async ({ api, name: asked }, nodes, hide) => {
-    const [reported, defined] = await Promise.all([listShovels(api), definedShovels(api)]);
+/** What the checks of shovels and links need. `sleep` passes the time before a second look. */
+export type LinkFacts = Pick<Snapshot, 'nodes' | 'hiddenVhosts'> & { readonly sleep: (ms: number) => Promise<void> };
+
+/** Finds shovels that do not run, and those that run although they are deleted. */
+export const checkShovels = (facts: LinkFacts): Promise<Outcome> =>
+  withPlugin(facts, 'shovels', 'shovel', async ({ api, name: asked }, nodes) => {
+    const look = () => Promise.all([listShovels(api), definedShovels(api)]);
+    const [reported, defined] = await look();
     const unreported = (defined ?? []).some(({ vhost }) => reported.every((one) => one.vhost !== vhost));
     const hidden = unreported ? await vhostsOfHiddenShovels(api, reported) : [];
-    hide(hidden);
     // A shovel that has moved leaves its last state on the former node, and one that keeps crashing may have no state.
-    const running = new Set(reported.filter(({ state = '' }) => !stoppedStates.includes(state)).map(keyOf));
+    const running = new Set(reported.filter(runs).map(keyOf));
     const all = new Map([...(defined ?? []), ...reported].map((one): [string, Shovel] => [keyOf(one), { ...one }]));
     // The state of a deleted shovel lingers.
-    const keys = defined && new Set(defined.map(keyOf));
-    const exists = (one: Shovel) => one.type === 'static' || (keys?.has(keyOf(one)) ?? true);
+    const deleted = new Set(undefinedShovels(reported, defined).map(keyOf));
     const isStopped = (one: Shovel) => !running.has(keyOf(one)) && !hidden.includes(one.vhost ?? '');
-    return shovelFindings(
-      [...all.values()].filter((one) => exists(one) && isStopped(one) && !isOfRun(one.vhost, one.name)),
-      asked,
-      nodes,
+    const stopped = [...all.values()].filter(
+      (one) => !deleted.has(keyOf(one)) && isStopped(one) && !isOfRun(one.vhost, one.name),
     );
+    const leftOver = await confirmed(facts, undefinedShovels(reported, defined).filter(runs), keyOf, async () =>
+      undefinedShovels(...(await look())).filter(runs),
+    );
+    return { found: shovelFindings(stopped, asked, nodes), notChecked: [], notes: leftOverNotes(leftOver), hidden };
   });
 
-/** Finds federation links that do not run. */
-export const checkFederation = (snapshot: Snapshot): Promise<Outcome> =>
-  withPlugin(snapshot, 'federation', 'federation', async ({ api }) => {
+const runs = ({ state = '' }: Shovel): boolean => !stoppedStates.includes(state);
+
+function undefinedShovels(reported: readonly Shovel[], defined: readonly Parameter[] | undefined): readonly Shovel[] {
+  const keys = new Set(defined?.map(keyOf));
+  return defined === undefined ? [] : reported.filter((one) => one.type !== 'static' && !keys.has(keyOf(one)));
+}
+
+/** Finds federation links that do not run, that no node reports, or that no policy asks for. */
+export const checkFederation = (facts: LinkFacts): Promise<Outcome> =>
+  withPlugin(facts, 'federation', 'federation', async ({ api, name: asked }) => {
     const links = await listFederationLinks(api);
     const running = new Set(links.filter(({ status }) => status === 'running').map(linkText));
-    return linkFindings(
+    const stopped = linkFindings(
       links.filter((link) => !running.has(linkText(link)) && !isOfRun(link.vhost, String(link.upstream))),
     );
+    // A link ends with its node or its queue, and some versions stop the links of a drained node.
+    const isWhole = answering(facts.nodes)[0]?.view.every((row) => row.running && !row.being_drained);
+    const obstacle = !isWhole
+      ? 'a node is down or drained'
+      : !(await readsDefinitions(api)) && 'that needs the tag policymaker';
+    if (obstacle)
+      return outcome(stopped, [
+        { check: 'federation', reason: `the links were not compared with the policies: ${obstacle}` },
+      ]);
+    const first = await compareLinks(api, links);
+    const lasting = await confirmed(facts, first, JSON.stringify, async () =>
+      compareLinks(api, await listFederationLinks(api)),
+    );
+    const hidden = (await facts.hiddenVhosts?.()) ?? [];
+    const own = lasting.filter(({ vhost, upstream }) => !hidden.includes(vhost) && !isOfRun(vhost, upstream));
+    return mergeOutcomes([outcome(stopped), describeLinks(own, asked)]);
   });
+
+/** What is being declared or deleted differs for a moment. Returns the differences that two more looks show too. */
+async function confirmed<Item>(
+  { sleep }: LinkFacts,
+  first: readonly Item[],
+  keyOf: (item: Item) => string,
+  look: () => Promise<readonly Item[]>,
+): Promise<readonly Item[]> {
+  let lasting = first;
+  for (const ms of [500, 2000]) {
+    if (lasting.length === 0) break;
+    await sleep(ms);
+    const now = new Set((await look()).map((one) => keyOf(one)));
+    lasting = lasting.filter((one) => now.has(keyOf(one)));
+  }
+  return lasting;
+}
+
+function leftOverNotes(all: readonly Shovel[]): readonly HealthNote[] {
+  const shovels = all.filter(({ vhost, name }) => !isOfRun(vhost, name));
+  const [first] = shovels;
+  if (first === undefined) return [];
+  const id = `{${erlangText(first.vhost ?? '')}, ${erlangText(first.name ?? '')}}`;
+  const stop = `Id = ${id}, rabbit_shovel_dyn_worker_sup_sup:stop_child(Id), rabbit_shovel_status:remove(Id).`;
+  return [
+    {
+      check: 'shovels',
+      level: 'ok',
+      objects: shovels.map(({ vhost, name = '' }) => ({ kind: 'parameter', vhost, name })),
+      problem: `shovels are reported as running, although they are deleted: ${joinQueueNames(shovels)}`,
+      advice: `To stop the first: ${commandToType('eval', [stop], { node: first.node })}`,
+    },
+  ];
+}
 
 /** `flow` and `blocked` are states of a shovel that runs. */
 const stoppedStates = ['starting', 'terminated'];
@@ -63,39 +128,37 @@ const keyOf = ({ vhost, name }: Shovel | Parameter): string => `${vhost}\0${name
 
 /** Asks nothing if no node has enabled the plugin. Only its management plugin reports the states. */
 async function withPlugin(
-  snapshot: Snapshot,
+  facts: LinkFacts,
   check: 'shovels' | 'federation',
   plugin: string,
-  find: (
-    node: Node,
-    running: readonly string[],
-    hide: (vhosts: readonly string[]) => void,
-  ) => Promise<readonly HealthFinding[]>,
+  find: (node: Node, running: readonly string[]) => Promise<Outcome & { readonly hidden?: readonly string[] }>,
 ): Promise<Outcome> {
-  const rows = answering(snapshot.nodes)[0]?.view.filter(({ running }) => running) ?? [];
+  const rows = answering(facts.nodes)[0]?.view.filter(({ running }) => running) ?? [];
   if (rows.every(({ enabled_plugins: names }) => names?.every((name) => !name.includes(plugin)))) return outcome([]);
   const running = rows.flatMap(({ name }) => name ?? []);
-  const reasons: string[] = [];
-  const asked = await firstNode(snapshot, check, async ({ node }) => {
+  const parts: Outcome[] = [];
+  const failure = await firstNode(facts, check, async ({ node }) => {
     try {
-      const hidden: string[] = [];
-      const found = await find(node, running, (vhosts) => hidden.push(...vhosts));
-      hidden.push(...((await snapshot.hiddenVhosts?.()) ?? []));
-      if (hidden.length > 0) reasons.push(hiddenVhostsReason(hidden));
-      return found;
+      const found = await find(node, running);
+      const hidden = [...(found.hidden ?? []), ...((await facts.hiddenVhosts?.()) ?? [])];
+      parts.push(found, ...(hidden.length > 0 ? [notChecked([check], hiddenVhostsReason(hidden))] : []));
     } catch (error) {
       if (!(error instanceof NotFound)) throw error;
-      reasons.push(`the plugin rabbitmq_${plugin}_management is disabled`);
-      return [];
+      parts.push(notChecked([check], `the plugin rabbitmq_${plugin}_management is disabled`));
     }
+    return [];
   });
-  return mergeOutcomes([asked, ...reasons.map((reason) => notChecked([check], reason))]);
+  return mergeOutcomes([failure, ...parts]);
 }
 
-/** Undefined for the tag monitoring, which may not read the definitions. The server would log each attempt. */
-async function definedShovels(api: ManagementApi): Promise<readonly Parameter[] | undefined> {
+/** The tag monitoring may not read definitions, and the server would log each attempt. */
+async function readsDefinitions(api: ManagementApi): Promise<boolean> {
   const { tags } = await getCurrentUser(api);
-  if (!tags.includes('administrator') && !tags.includes('policymaker')) return undefined;
+  return tags.includes('administrator') || tags.includes('policymaker');
+}
+
+async function definedShovels(api: ManagementApi): Promise<readonly Parameter[] | undefined> {
+  if (!(await readsDefinitions(api))) return undefined;
   return expectList(api, await api.request('GET', path`parameters/shovel`, { query: { columns: 'vhost,name' } }));
 }
 

@@ -1,0 +1,110 @@
+import { expect, test } from 'vitest';
+import type { LabHost } from '../../lab/lab-host.js';
+import { until } from '../../lab/until.js';
+import { withLab } from '../../lab/with-lab.js';
+import { asAdministrator } from '../as-administrator.js';
+import { toolSays } from '../states.js';
+import { adviceFollower, health } from './follow.js';
+
+withLab('4.2', 'the advice of health about what is declared and what runs', (lab) => {
+  const { run, addVhost, follow, awaitText, expectGone } = adviceFollower(lab);
+  const host = (index: number) => lab().hosts[index] as LabHost;
+  const ask = (method: string, path: string, body?: unknown) => asAdministrator(lab(), host(0))(method, path, body);
+  const evaluate = (index: number, code: string) => run('-n', host(index).node, 'eval', code);
+  const declare = (name: string, type: string, more = {}) =>
+    ask('PUT', `queues/shop/${name}`, { durable: true, arguments: { 'x-queue-type': type, ...more } });
+  const resource = (name: string, kind = 'queue') => `rabbit_misc:r(<<"shop">>, ${kind}, <<"${name}">>)`;
+  const lookUp = (name: string) => `{ok, Q} = rabbit_amqqueue:lookup(${resource(name)})`;
+  const confirm = true;
+
+  test('says nothing while queues and links come and go', async () => {
+    await addVhost('shop');
+    await run('plugins', 'enable', '--all-nodes', 'rabbitmq_federation_management', 'rabbitmq_shovel_management');
+    await ask('PUT', 'parameters/federation-upstream/shop/far', { value: { uri: 'amqp:///%2F' } });
+    await ask('PUT', 'policies/shop/far', { pattern: '^far', definition: { 'federation-upstream': 'far' } });
+    await ask('PUT', 'exchanges/shop/far', { type: 'direct', durable: true });
+    for (const type of ['classic', 'quorum', 'stream']) await declare(`kept-${type}`, type);
+    await until('health to pass', async () => JSON.parse(await run(...health('--json'))).passed.includes('federation'));
+    let isOver = false;
+    const churn = ['classic', 'quorum', 'stream'].map(async (type) => {
+      while (!isOver) {
+        await declare(`far-${type}`, type);
+        await ask('DELETE', `queues/shop/far-${type}`);
+      }
+    });
+    try {
+      for (let round = 0; round < 3; round += 1) {
+        const text = await awaitText(health(), 'nodes run');
+        expect(text).not.toMatch(/[!·] inventory|no node runs|no policy asks/);
+      }
+    } finally {
+      isOver = true;
+      await Promise.all(churn);
+    }
+  });
+
+  test('a replica whose queue was deleted during a partition', async () => {
+    await declare('orders', 'quorum');
+    await host(2).partitionFrom([host(0), host(1)]);
+    await run('-n', host(0).node, 'delete_queue', '-p', 'shop', 'orders');
+    await lab().heal();
+    await follow(`repair-node ${host(2).node}`, health(), { confirm, seconds: 120 });
+    await expectGone('orders', health());
+    await declare('orders', 'quorum');
+  });
+
+  test('a stream that runs without its record', async () => {
+    await declare('events', 'stream');
+    await evaluate(0, `rabbit_db_queue:delete(${resource('events')}, normal), ok.`);
+    await follow('eval', health());
+    await expectGone('shop_events', health());
+  });
+
+  test('a federated exchange without its link, and a link without its exchange', async () => {
+    const exchange = `{ok, X} = rabbit_exchange:lookup(${resource('far', 'exchange')})`;
+    await evaluate(0, `${exchange}, rabbit_federation_exchange_link_sup_sup:stop_child(X).`);
+    await follow('eval', health());
+    await expectGone('no node runs: exchange far in shop from upstream far', health());
+    await evaluate(
+      0,
+      `rabbit_db_exchange:update(${resource('far', 'exchange')}, fun(X) -> setelement(9, X, undefined) end), ok.`,
+    );
+    await follow('eval', health());
+    await expectGone('no policy asks for them: exchange far in shop', health());
+  });
+
+  test('a shovel that runs without its definition', async () => {
+    const value = {
+      'src-uri': 'amqp:///shop',
+      'src-queue': 'kept-classic',
+      'dest-uri': 'amqp://',
+      'dest-queue': 'copy',
+    };
+    await ask('PUT', 'parameters/shovel/shop/copy', { value });
+    await evaluate(0, 'rabbit_db_rtparams:delete(<<"shop">>, <<"shovel">>, <<"copy">>).');
+    await follow('eval', health());
+    await expectGone('although they are deleted: copy in shop', health());
+  });
+
+  test('a classic queue without a process', async () => {
+    await declare('mail', 'classic', { 'x-queue-master-locator': 'client-local' });
+    const supervisor =
+      "{dictionary, Keys} = process_info(amqqueue:get_pid(Q), dictionary), [Own | _] = proplists:get_value('$ancestors', Keys)";
+    const top = '{ok, Top} = rabbit_amqqueue_sup_sup:find_for_vhost(<<"shop">>)';
+    await evaluate(0, `${lookUp('mail')}, ${supervisor}, ${top}, supervisor:terminate_child(Top, Own).`);
+    await follow('start-node', health(), { before: () => follow('stop-node', health(), { confirm }) });
+    await expectGone('mail in shop', health());
+  });
+
+  test('a node that has joined again with its old stream coordinator', async () => {
+    const { node } = host(2);
+    await toolSays(host(2), 'stop_app');
+    await toolSays(host(0), 'forget_cluster_node', node);
+    for (const step of [['start_app'], ['stop_app'], ['join_cluster', host(0).node], ['start_app']])
+      await toolSays(host(2), ...step);
+    await awaitText(['add-node', 'plan', node, '--with-replicas'], 'a stream coordinator of its own');
+    await follow(`repair-node ${node}`, health(), { confirm });
+    await expectGone('coordinator', health());
+    expect(await evaluate(0, 'length(element(2, ra:members({rabbit_stream_coordinator, node()}))).')).toBe('3\n');
+  });
+});
