@@ -193,7 +193,7 @@ export function enableFlagsText(
   const noKhepri = withKhepri ? khepriObstacle(members) : undefined;
   if (noKhepri !== undefined) {
     const rest =
-      others.length > 0 ? `\nThis does not concern the others. ${enableFlagsText(others, members, risk)}` : '';
+      others.length > 0 ? `\nThe other flags are not affected. ${enableFlagsText(others, members, risk)}` : '';
     return `Leave khepri_db off for now: ${noKhepri}${rest}`;
   }
   const commands = flags.map(({ name = 'NAME', stability }) =>

@@ -87,4 +87,4 @@ const keyTexts = (node: string, { verdict, file }: Key): readonly [cause: string
   )[verdict];
 
 const unknownKey = (node: string, wasAsked: boolean): string =>
-  `Check that the broker's user can read the key, and that it fits the certificate. ${wasAsked ? 'The node tool could not tell.' : `Over SSH, this tells: ${commandToType('doctor', [node])}`}`;
+  `Check that the broker's user can read the key, and that it fits the certificate. ${wasAsked ? 'The node tool could not check that.' : `To check both over SSH: ${commandToType('doctor', [node])}`}`;

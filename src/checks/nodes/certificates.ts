@@ -66,7 +66,7 @@ function judgeStored(
   if (!isCa) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
   const advice = lines(
     'Renew it if it signs certificates that are still in use, such as those of clients. Otherwise remove it from the file.',
-    `Find its name by that date ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
+    `To identify the certificate by that date, list the file ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
   );
   const subject = `a CA certificate in ${file}, ${chain ? 'which the listener does not serve' : 'whose use is unknown without a handshake'},`;
   return [{ ...expiryFinding(node, subject, end, limits), level: 'warning', advice }];

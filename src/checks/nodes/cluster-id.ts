@@ -72,5 +72,5 @@ const undecidedFinding = (names: readonly string[]): HealthFinding => ({
   check: 'metadata-store',
   level: 'critical',
   problem: `the cluster id differs between ${joinNames(names)}, so a member has lost its data and runs with other metadata`,
-  advice: `Find the node that lacks users or queues. Ask each, as with: ${commandToType('list_users', [], { node: names[0] })}`,
+  advice: `Find the node that lacks users or queues. Compare the nodes, beginning with: ${commandToType('list_users', [], { node: names[0] })}`,
 });

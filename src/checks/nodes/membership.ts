@@ -94,7 +94,7 @@ export function disagreementFinding(found: Disagreement, hanging: ReadonlySet<st
         node,
         objects: [{ kind: 'node', name: found.from }],
         problem: `does not see ${found.from}: the cluster is partitioned`,
-        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and that side: ${commandToType('doctor')}`,
+        advice: `Fix the network (port 25672, both directions) or the Erlang cookie. With Mnesia, one side must then restart.\nTo find the cause, and the side that must restart: ${commandToType('doctor')}`,
       };
   }
 }
@@ -108,7 +108,7 @@ function memberListAdvice({ node, counts, isListed, majority: [via] }: MemberLis
     return `To make it a member: ${commandToType('add-node', [node], { node: via })}\nOr remove it from the config file.`;
   }
   if (via === undefined) {
-    return `Either it was reset, or it removed the others. Find out which side has your data before you stop a node: ${status}`;
+    return `Either this node was reset, or it has removed the other members. Find out which nodes have your data before you stop a node: ${status}`;
   }
   return `It was probably reset, and the others still list it. To check that, and to join it again: ${commandToType('repair-node', [node])}`;
 }
@@ -126,7 +126,7 @@ function configuredNonMembers(snapshot: Snapshot, members: readonly string[]): r
       return {
         ...finding,
         problem: `is named in the config file, but ${joinNames(members)} ${members.length === 1 ? 'does' : 'do'} not list it, and it cannot be asked: ${reason}`,
-        advice: `It is unknown whether it has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nJoin, reset or remove no node before you know. Examine it: ${commandToType('doctor', [name])}`,
+        advice: `Either this node has not joined yet, or ${joinNames(members)} lost the data of the cluster.\nDo not join, reset or remove any node until you know which. Examine it: ${commandToType('doctor', [name])}`,
       };
     }
     return {

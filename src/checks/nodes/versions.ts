@@ -44,8 +44,8 @@ function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonl
         product === 'rabbitmq'
           ? `Finish that upgrade soon: ${usesContainers() ? 'give all nodes the same image.' : commandToType('rolling-upgrade', [], { to: newest })}`
           : usesContainers()
-            ? 'Give all of them the same image.'
-            : `Install the same Erlang on all of them. Then: ${commandToType('rolling-restart')}`,
+            ? 'Give all nodes the same image.'
+            : `Install the same Erlang version on all nodes. Then: ${commandToType('rolling-restart')}`,
     },
   ];
 }

@@ -12,7 +12,7 @@ export const addNodeTexts: RunTexts<AddNodePlan> = {
         ? ['It gets a replica of each quorum queue and stream.']
         : plan.replicasMissing
           ? [
-              `It gets no replicas of the quorum queues and streams (${plan.replicasMissing}) automatically: --with-replicas adds all of them.`,
+              `The existing quorum queues and streams (${plan.replicasMissing}) get no replica on it, unless you add --with-replicas.`,
             ]
           : []),
     ].join(' '),

@@ -50,7 +50,7 @@ function signOfLife(
   const { name, machine } = node;
   const blocker = (problem: string, advice?: string): RunFinding => ({ level: 'blocker', node: name, problem, advice });
   if (answersSurvivor || hasBroker(node)) {
-    const look = `To see what keeps it apart: ${commandToType('doctor', [name])}`;
+    const look = `To see why it is cut off: ${commandToType('doctor', [name])}`;
     const stop = `To give it up, stop it, ${commandOnMachine(name, ['systemctl', 'stop', machine?.unit ?? brokerUnit])}`;
     return blocker('still answers, so it is not gone', lines(!mayBeForced && look, stop));
   }

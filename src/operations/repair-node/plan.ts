@@ -246,7 +246,7 @@ const changesOf =
         ? ['Its definitions cannot be compared, because it is stopped.']
         : await definitionChanges(member, cluster)),
       ...(lost.length === 0 ? [] : [`The messages that it stores for these queues are lost: ${joinNames(lost)}`]),
-      'Also lost: its transient queues and messages, and what mirrored queues got on its side.',
+      'Also lost: its transient queues and messages, and the messages that mirrored queues received in its partition.',
     ].join('\n');
     const named = lost.length > 0 && { objects: storedQueues(lost) };
     return [{ check: 'changes', level: 'blocker', node: name, problem, ...named, override: 'lost-changes' }];
@@ -275,9 +275,9 @@ async function definitionChanges({ name, node }: Member, cluster: Cluster): Prom
   };
   return [
     ...notes,
-    ...line('added', 'Only on its side, and lost'),
-    ...line('changed', 'Different on its side, and overwritten'),
-    ...line('removed', 'Missing on its side, and added'),
+    ...line('added', 'Only in its partition, and will be lost'),
+    ...line('changed', 'Different in its partition, and will be overwritten'),
+    ...line('removed', 'Missing in its partition, and will be added'),
   ];
 }
 

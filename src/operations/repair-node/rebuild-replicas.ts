@@ -47,7 +47,7 @@ export async function removeAllReplicas(context: Context): Promise<void> {
   if (gained.length > 0)
     throw new Paused(state, `${member.name} has replicas that the plan lacks: ${joinNames(gained.map(queueTitle))}`, {
       node: member.name,
-      hint: 'It may have run since. Abort this run, and plan again.',
+      hint: 'The node may have run since the plan was made. Abort this run, and plan again.',
     });
   await removeReplicas(context);
 }
@@ -169,7 +169,7 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
   if (needy[0] !== undefined) {
     const status = commandToType('quorum_status', [needy[0].name], { vhost: needy[0].vhost });
     const problem = `the other replicas of these queues have no majority: ${titles(needy)}`;
-    const advice = `Bring those back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
+    const advice = `Bring those replicas back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
     found.push({ level: 'blocker', node, problem, advice });
   }
   if (sole[0] === undefined) return found;
@@ -180,6 +180,6 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
       { level: 'blocker', node, problem: `${problem}\nThey would start empty.`, override: 'queue-loss' },
     ];
   const deletion = commandToType('delete_queue', [sole[0].name], { vhost: sole[0].vhost });
-  const advice = `After a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nTo give one up, first copy the directory quorum in the node's data, because this deletes its files: ${deletion}`;
+  const advice = `After a full disk or a wrong owner, a restart brings them back. To see the cause: ${commandToType('doctor', [node])}\nDeleting such a queue also deletes its files, so first copy the directory "quorum" in the node's data. Then: ${deletion}`;
   return [...found, { level: 'blocker', node, problem, advice }];
 }

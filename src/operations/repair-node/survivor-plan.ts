@@ -69,7 +69,7 @@ export async function planSurvivor(
   return { plan: { ...plan, details, ...(copyIn && { copyIn }) }, verdicts };
 }
 
-const unasked = 'whether it reaches the others, because it is down. The run asks it during its boot';
+const unasked = 'whether the node can reach the other members, because it is down. The run checks that while the node boots';
 
 /** RabbitMQ's default of disk_free_limit, in bytes. */
 const defaultFreeLimit = 50e6;
@@ -82,7 +82,7 @@ function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string 
   if (machine.damaged !== undefined)
     return blocker(
       'its last boot found its own Raft data damaged',
-      'Restore a backup; if you have, start the node once',
+      'Restore a backup. If you have already done so, start the node once',
     );
   if (version && hasFeature(version, 'repair_of_lost_majority')) return [];
   return blocker(

@@ -154,7 +154,7 @@ async function standAlone(context: Context): Promise<void> {
   const accept = { override: 'unavailable-queues', findings, lead: 'To finish without them' };
   if (isAccepted(context.engine, accept)) return context.warn(down.length === 0 ? message : message + advice);
   throw new Paused('stand-alone', message, {
-    hint: 'All others work. A long queue may still be reading its log: resume later.',
+    hint: 'All other queues work. A long queue may still be reading its log: resume later.',
     accept,
   });
 }

@@ -90,7 +90,7 @@ export async function awaitForgotten(context: NodeContext): Promise<void> {
     if (streams.length === 0) throw new Paused('verify', error.message, { node: member.name, cause: error });
     // Observed on 3.10.8: the stream coordinator asks the removed node to stop the replica every 10 s, forever.
     context.warn(
-      `RabbitMQ lists it as a replica of ${joinNames(streams)} until a broker with its name answers; the other replicas are not affected`,
+      `RabbitMQ keeps listing the removed node as a replica of ${joinNames(streams)}, until a broker with the same node name answers. The other replicas are not affected`,
     );
   }
   await leaveCoordinator(context, report);

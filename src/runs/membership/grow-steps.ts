@@ -169,8 +169,8 @@ async function describeUnreadableStreams(
   const reason = `the node does not serve streams yet: rabbitmq-streams stream_status failed for ${stream.name} on ${member.name} with code ${code}`;
   if (!isAdded) return { reason, left: 1, unit: 'coordinator' };
   const hint = lines(
-    'If this node was a member before, was forgotten and has joined again without this run, it may have kept its old stream coordinator, and then never serves streams. Only in that case, abort this run, then remove the node and add it again:',
-    `  ${commandToType('remove-node', [member.name])}`,
+    'A node that was forgotten and has joined again by hand may have kept its old stream coordinator, and then never serves streams. If health reports that, abort this run, repair the node, and add its replicas:',
+    `  ${commandToType('repair-node', [member.name])}`,
     `  ${commandToType('add-node', [member.name], { 'with-replicas': true })}`,
   );
   return { reason, left: 1, unit: 'coordinator', hint };

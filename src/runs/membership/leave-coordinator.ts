@@ -32,7 +32,7 @@ export async function leaveCoordinator(
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
     const command = commandToType('eval', [members], { node: peers[0]?.name });
-    const hint = error.hint ?? `It may have no leader, and streams need one. To see its members: ${command}`;
+    const hint = error.hint ?? `The stream coordinator may have no leader, and streams need one. To see its members: ${command}`;
     // A repair must not leave the node stopped because of a coordinator that was broken before.
     if (engine.plan.options.kind === 'repair-node' || isAccepted(engine, streamsStop(member.name)))
       return context.warn(`${error.message}. ${hint}`);
@@ -64,7 +64,7 @@ export async function assertCoordinatorSurvives(context: NodeContext): Promise<v
   if (code === 0) return;
   const problem = `the stream coordinator on ${last.name} names no leader, and cannot elect one without ${member.name}`;
   if (isAccepted(engine, streamsStop(member.name))) return context.warn(`${problem}: streams will stop working`);
-  const resume = `Resume when ${member.name} runs again: the run then hands the leadership over.`;
+  const resume = `Resume when ${member.name} runs again: the run then moves the leader of the coordinator to ${last.name}.`;
   // start-node refuses while this run has the lock.
   const hint =
     state === 'leave'

@@ -369,5 +369,5 @@ export const leaveStates: readonly StateName[] = [...leaveSteps.map(({ state }) 
 
 export const leaveOverrides: DeclaredOverrides = {
   'unavailable-queues':
-    'continue even if the replicas that stay may lack messages, because their lag cannot be measured, or if the stream coordinator has no leader',
+    'continue even if the remaining replicas may lack messages, because their lag cannot be measured, or if the stream coordinator has no leader',
 };

@@ -48,7 +48,7 @@ export async function lastingPartition(scene: IncidentScene, isThorough: boolean
   const report = await healthSays(`${lone.node}: is on the smaller side`);
   await scene.record('partitioned');
   const blocked = await follow('repair-node', report, 69, '--yes');
-  expect(flat(blocked)).toContain('Only on its side, and lost: queue lone-side in /');
+  expect(flat(blocked)).toContain('Only in its partition, and will be lost: queue lone-side in /');
   const lost = /for these queues are lost: (.*) Also lost/.exec(flat(blocked))?.[1];
   expect(lost?.split(', ').toSorted()).toEqual(['both-sides (classic)', 'lone-side (classic)']);
   expect(offeredOptions(blocked)).toEqual(['--allow-lost-changes']);
