@@ -106,7 +106,9 @@ describe('a dead node', () => {
     expect(scene.world.queues.filter(({ members }) => members.includes(mq4))).toMatchObject([{ name: 'events' }]);
     const warnings = scene.events.filter(({ event }) => event === 'warning').map((event) => JSON.stringify(event));
     expect(warnings).toContainEqual(expect.stringContaining('until it is forgotten: events'));
-    expect(warnings).toContainEqual(expect.stringContaining('as a replica of events, until a broker with the same node name'));
+    expect(warnings).toContainEqual(
+      expect.stringContaining('as a replica of events, until a broker with the same node name'),
+    );
   });
 
   it('needs an override if its machine is unreachable', async () => {

@@ -69,7 +69,8 @@ export async function planSurvivor(
   return { plan: { ...plan, details, ...(copyIn && { copyIn }) }, verdicts };
 }
 
-const unasked = 'whether the node can reach the other members, because it is down. The run checks that while the node boots';
+const unasked =
+  'whether the node can reach the other members, because it is down. The run checks that while the node boots';
 
 /** RabbitMQ's default of disk_free_limit, in bytes. */
 const defaultFreeLimit = 50e6;

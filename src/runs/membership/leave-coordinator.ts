@@ -32,7 +32,8 @@ export async function leaveCoordinator(
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
     const command = commandToType('eval', [members], { node: peers[0]?.name });
-    const hint = error.hint ?? `The stream coordinator may have no leader, and streams need one. To see its members: ${command}`;
+    const hint =
+      error.hint ?? `The stream coordinator may have no leader, and streams need one. To see its members: ${command}`;
     // A repair must not leave the node stopped because of a coordinator that was broken before.
     if (engine.plan.options.kind === 'repair-node' || isAccepted(engine, streamsStop(member.name)))
       return context.warn(`${error.message}. ${hint}`);

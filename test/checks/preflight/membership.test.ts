@@ -24,6 +24,9 @@ test('reports a down node once, although two nodes see it', async () => {
   const view = [seen(names[0]), seen(names[1]), { name: names[2], running: false }];
   const silent = { overview: undefined, ...problem('http', new Unavailable('nothing listens')) };
   expect(await found({ view }, { view }, silent)).toEqual([
+    expect.stringMatching(/^blocker rabbit@mq3: is down or cut off .*\n.*rabbitctl doctor rabbit@mq3\n/),
+  ]);
+  expect(await found({ view }, { view }, { ...silent, probe: undefined })).toEqual([
     'blocker rabbit@mq3: is down\nStart it: rabbitctl start-node rabbit@mq3\nIf it never comes back: rabbitctl remove-node rabbit@mq3',
   ]);
 });
