@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Policy } from '../../src/api/policies.js';
 import type { Queue } from '../../src/api/queues.js';
 import { convertVhost, policyMismatches } from '../../src/queues/quorum/convert.js';
-import { currentPolicy, noLimit, withDefaults } from '../../src/queues/quorum/policies.js';
+import { currentPolicy, exactPatterns, noLimit, withDefaults } from '../../src/queues/quorum/policies.js';
 import { convertSettings } from '../../src/queues/quorum/settings.js';
 import { between, seeded } from '../helpers/properties.js';
 
@@ -146,4 +146,18 @@ it.each([
   const policyOf = (name: string) =>
     currentPolicy([...policies, ...copies], { name, type: 'quorum' }, '3.13.7').policy?.name;
   expect([policyOf('qq.b'), policyOf('new'), notInherited.length]).toEqual(['qq', ofOthers, warnings]);
+});
+
+it('exact patterns cover each name once, and are short enough for every version', () => {
+  fc.assert(
+    fc.property(fc.uniqueArray(fc.string({ unit: 'grapheme', maxLength: 20 }), { size: 'large' }), (names) => {
+      const parts = exactPatterns(names);
+      expect(parts.flatMap(({ queues }) => queues)).toEqual(names);
+      for (const { pattern, queues } of parts) {
+        expect(Buffer.byteLength(pattern)).toBeLessThanOrEqual(1024);
+        expect(names.filter((name) => new RegExp(pattern).test(name))).toEqual(queues);
+      }
+    }),
+    seeded(20),
+  );
 });

@@ -150,7 +150,7 @@ export function patternWithout(
   if (!reserved.every((pattern) => /^\^\w[^|]*$/.test(pattern))) return undefined;
   const prefixes = reserved.length === 0 ? '' : `(?!(?:${reserved.toSorted().join('|')}))`;
   const pattern = `^${prefixes}(?!${anyOf(names.toSorted())}${afterExclusions(copy.pattern)}`;
-  const fits = Buffer.byteLength(pattern) + names.length <= namesPerPattern * 255;
+  const fits = Buffer.byteLength(pattern) <= maxPatternBytes;
   return fits && names.every((name) => patternMatches(pattern, name) === false) ? pattern : undefined;
 }
 
@@ -165,15 +165,19 @@ export const hasPatternOf = (original: FullPolicy, { pattern }: FullPolicy): boo
 const anyOf = (names: readonly string[]): string =>
   `(?:${names.map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})`;
 
-/** A compiled pattern may have 64 KiB, which is enough for this many names of 255 bytes. */
-const namesPerPattern = 100;
+/** From 4.2.8 and 4.3.2 on, the broker refuses a longer pattern. Policies outlast upgrades, so it applies to all versions. */
+const maxPatternBytes = 1024;
 
 /** Returns policy patterns that together match exactly these names. */
 export function exactPatterns(names: readonly string[]): readonly Pick<PolicyCopy, 'pattern' | 'queues'>[] {
-  return Array.from({ length: Math.ceil(names.length / namesPerPattern) }, (_, index) => {
-    const queues = names.slice(index * namesPerPattern, (index + 1) * namesPerPattern);
-    return { pattern: `^${anyOf(queues)}$`, queues };
-  });
+  const patternOf = (queues: readonly string[]) => `^${anyOf(queues)}$`;
+  const groups: string[][] = [];
+  for (const name of names) {
+    const last = groups.at(-1);
+    if (last !== undefined && Buffer.byteLength(patternOf([...last, name])) <= maxPatternBytes) last.push(name);
+    else groups.push([name]);
+  }
+  return groups.map((queues) => ({ pattern: patternOf(queues), queues }));
 }
 
 /** Returns the wanted name, with a number if a policy already has it. */

@@ -14,7 +14,7 @@ import { Broker } from '../move-vhost/broker.js';
 import { Operator } from '../operator.js';
 import { newestReleaseBefore } from './proxy.js';
 
-/** Long names reach the limit with few queues. */
+/** Long names reach the limits with few queues: that of a global parameter, and that of a policy's pattern. */
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `q${index}.`.padEnd(240, 'x'));
 
 async function open(name: string, lab: Lab, vhost: string) {
@@ -61,7 +61,8 @@ const countsOf = (broker: Broker, names: readonly string[]) =>
   });
 
 withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nra' }, 'the limits of 4.4.1', (lab) => {
-  beforeAll(() => enablePlugins(lab()));
+  // The lab ends with the file, so nothing needs to be undone.
+  beforeAll(async () => void (await enablePlugins(lab())));
 
   test('a policymaker is stopped before any shovel, and told the next step', async () => {
     const { broker, entry, refusals } = await open('blue', lab(), 'shovels');
