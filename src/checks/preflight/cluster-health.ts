@@ -26,6 +26,7 @@ import {
 } from '../queues/quorum.js';
 import { replicaAdvice } from '../queues/replica-commands.js';
 import { isUnreplicated } from '../survey/exposed-consumers.js';
+import { askForPlan } from '../survey/plan-questions.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
 import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.js';
 import {
@@ -146,8 +147,9 @@ const lacksMajority = ({ type, state, members, online }: Queue): boolean =>
 export const initialSync: Check = async (survey) => {
   const members = membersWith('initial_sync_check', survey.members);
   if (members.length === 0) return [];
-  const { found, all } = await eachMember(members, async ({ member, name }) => {
-    if (!(await initialSyncPending(member))) return [];
+  const { found, all } = await eachMember(members, async (surveyed) => {
+    const { member, name } = surveyed;
+    if ((await askForPlan(surveyed).catch(asUnknown))?.isSynchronised || !(await initialSyncPending(member))) return [];
     // The node's check also fails for a dead replica, which no waiting brings back.
     const dead = (await checkDeadReplicas(member).catch(asUnknown)) ?? [];
     if (dead.some(({ check }) => check === 'quorum')) return dead.map(asBlocker);
@@ -183,7 +185,8 @@ async function checkKhepriGroup({ members, flags }: Survey): Promise<MemberFindi
   if (via === undefined || !(hasKhepri({ flags }) || membersWith('khepri_only', [via]).length > 0)) return undefined;
   const names = members.map(({ name }) => name);
   const { found, all } = await eachMember([via], async ({ member }) => {
-    const problem = await metadataGroupProblem(member, names);
+    const states = (await askForPlan(via).catch(asUnknown))?.metadataStates;
+    const problem = await metadataGroupProblem(member, names, states?.size ? states : undefined);
     if (problem === undefined) return [];
     const { node: _, ...clusterWide } = metadataStoreFinding(via.name, problem);
     return [transientBlocker(clusterWide)];

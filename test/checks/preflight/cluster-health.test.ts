@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { alarms, initialSync, leaders, metadataStore, vhosts } from '../../../src/checks/preflight/cluster-health.js';
 import { Unavailable } from '../../../src/errors.js';
 import { failedCheck, member, restart, survey, three, verdictLines } from './surveys.js';
@@ -87,4 +87,17 @@ test.each([
   const flags = [{ name: 'khepri_db', state: 'enabled', stability: 'stable' }];
   expect(verdictLines(await metadataStore(three({ version: '4.0.9', tools }, { flags }), restart()))[0]).toMatch(words);
   expect(verdictLines(await metadataStore(three({ version: '4.3.6', tools }), restart()))[0]).toMatch(words);
+});
+
+test.each([
+  ['follower', /^ok/],
+  ['noproc', /rabbit@mq3 is noproc/],
+])('takes the initial sync and a member that is %s from one question to each node', async (state, verdict) => {
+  const group = ['leader', 'follower', state].map((one, at) => `metadata_member rabbit@mq${at + 1} ${one}\n`).join('');
+  const tools = { eval: { code: 0, stdout: `initial_sync_done\n${group}plugins_file /etc/enabled_plugins\nok\n` } };
+  const surveyed = three({ version: '4.3.6', tools });
+  const calls = surveyed.members.map(({ member }) => vi.spyOn(member.node, 'tool'));
+  expect(verdictLines(await initialSync(surveyed, restart()))).toEqual([expect.stringMatching(/^ok/)]);
+  expect(verdictLines(await metadataStore(surveyed, restart()))).toEqual([expect.stringMatching(verdict)]);
+  expect(calls.map(({ mock }) => mock.calls.length)).toEqual([1, 1, 1]);
 });
