@@ -1,5 +1,6 @@
 // What the report of `health` says about the probe.
 
+import { ApiUnavailable } from '../../api/errors.js';
 import type { HealthFinding } from '../../checks/finding.js';
 import { type CliError, NotPermitted } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
@@ -20,7 +21,8 @@ export function tripFindings(trips: readonly Trip[]): readonly HealthFinding[] {
     const same = trips.filter((other) => keyOf(other) === keyOf(trip));
     if (failure === undefined || same[0] !== trip) return [];
     const types = same.map(({ type }) => type);
-    const problem = `the probe ${failed[failure.step]} (${types.join(', ')}): ${failure.error.message}`;
+    const lead = failure.error instanceof ApiUnavailable ? 'the HTTP API, which names the port, does not answer: ' : '';
+    const problem = `the probe ${failed[failure.step]} (${types.join(', ')}): ${lead}${failure.error.message}`;
     const advice = adviceFor(failure, node, types);
     return [{ check: 'probe', level: 'critical', ...(node && { node }), problem, advice }];
   });
