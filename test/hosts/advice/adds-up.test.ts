@@ -16,6 +16,8 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
   beforeAll(async () => {
     await run('set_permissions', lab().username, '.*', '.*', '.*');
     await run('set_policy', 'short', '^full-', '{"max-length":50,"overflow":"reject-publish"}');
+    // By default, the broker tries to forward dead letters again after 3 minutes.
+    await run('eval', 'application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 5000).');
     link = await connect(login());
     const channel = await link.createChannel();
     const keeping = { 'x-message-ttl': 100, 'x-overflow': 'reject-publish', 'x-dead-letter-strategy': 'at-least-once' };
@@ -63,10 +65,10 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     expect(text).not.toContain('No check failed');
   });
 
-  test('the dead letters leave once their queue is declared', { timeout: 300_000 }, async () => {
+  test('the dead letters leave once their queue is declared', async () => {
     await follow('declare_queue', report);
     await expect
-      .poll(() => run('list_queues', 'name', 'messages'), { timeout: 200_000, interval: 3000 })
+      .poll(() => run('list_queues', 'name', 'messages'), { timeout: 60_000, interval: 3000 })
       .toMatch(/^missing\t\d{3}/m);
     await expectGone('neither ready nor unacknowledged', report);
   });
