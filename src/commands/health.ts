@@ -91,6 +91,8 @@ export default class Health extends BaseCommand<typeof Health> {
 
   override validate(): void {
     checkMonitorFlags(this.flags);
+    if (this.flags.details && (this.flags.nagios || this.flags.every !== undefined))
+      throw new UsageError('--details belongs to the full report, which --nagios and --every do not print');
     const { probe, every, 'amqp-url': url } = this.flags;
     if (url !== undefined && !probe) throw new UsageError('--amqp-url requires --probe');
     if (probe && every !== undefined)

@@ -44,6 +44,13 @@ describe('unroutable', () => {
     expect(await judged(answersFor('', '4.2.5'))).toEqual(['warning']);
   });
 
+  it('names no exchange if direct replies explain the gap of the default one better', async () => {
+    const replies = { vhost: '/', name: '', message_stats: rates({ publish_in: 80, publish_out: 40 }) };
+    const answers = { ...answersFor('', '4.2.5'), 'GET exchanges': [replies] };
+    const { notes = [] } = await healthOf([{ answers }], { diagnoses: true, apiOnly: true });
+    expect(notes.map(({ problem }) => problem)).toEqual([expect.stringContaining('exchange: unknown')]);
+  });
+
   it('does not count delayed messages, but still those of other exchanges', async () => {
     const plain = answersFor('events');
     const overview = { ...(plain['GET overview'] as object), exchange_types: [{ name: 'x-delayed-message' }] };
