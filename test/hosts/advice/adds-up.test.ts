@@ -10,6 +10,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
   const login = () => ({ hostname: lab().hosts[0]?.address ?? '', username: lab().username, password: lab().password });
   const shell = async (line: string) =>
     expect(await lab().hosts[0]?.run(['sh', '-c', line])).toMatchObject({ code: 0 });
+  const evaluate = (code: string) => run('-n', lab().hosts[0]?.node ?? '', 'eval', code);
   let link: ChannelModel;
   let timer: NodeJS.Timeout;
 
@@ -17,7 +18,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     await run('set_permissions', lab().username, '.*', '.*', '.*');
     await run('set_policy', 'short', '^full-', '{"max-length":50,"overflow":"reject-publish"}');
     // By default, the broker tries to forward dead letters again after 3 minutes.
-    await run('eval', 'application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 5000).');
+    await evaluate('application:set_env(rabbit, dead_letter_worker_publisher_confirm_timeout, 5000).');
     link = await connect(login());
     const channel = await link.createChannel();
     const keeping = { 'x-message-ttl': 100, 'x-overflow': 'reject-publish', 'x-dead-letter-strategy': 'at-least-once' };
@@ -82,11 +83,10 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     await link.close().catch((error: Error) => expect(error.message).toMatch(/closed/i));
     await shell(`mkdir -p /etc/rabbitmq/conf.d; echo '${settings}' >/etc/rabbitmq/conf.d/90-log.conf`);
     await shell('systemctl restart rabbitmq-server; sleep 6');
-    await run(
-      'eval',
+    await evaluate(
       '[logger:warning("the gizmo ~b failed:~n\\"~p\\"", [N, enospc]) || N <- [1, 2], timer:sleep(1100) == ok], logger:error("odd").',
     );
-    await run('eval', 'logger:warning("the gizmo 3 failed:~n\\"enospc\\"").');
+    await evaluate('logger:warning("the gizmo 3 failed:~n\\"enospc\\"").');
     for (let count = 0; count < 6; count++) {
       await expect(connect({ ...login(), password: 'wrong' })).rejects.toThrow();
     }
