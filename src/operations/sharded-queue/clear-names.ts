@@ -25,6 +25,6 @@ export async function clearNames({ cluster: { api }, plan, signal, commands }: E
     await declareQueue(api, layout.vhost, name, body);
     // A client may already publish to the shard by its name.
     const declared = { name, type: 'quorum', state: 'running', arguments: body.arguments ?? {}, messages: 0 };
-    if (await isStillEmpty(api, layout.vhost, declared)) await deleteQueue(api, layout.vhost, name);
+    if (await isStillEmpty(api, layout.vhost, async () => [declared])) await deleteQueue(api, layout.vhost, name);
   }
 }

@@ -20,8 +20,8 @@ import { joinNames } from '../../checks/finding.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import { quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
-import { allEmpty, judgeCount, proveEmpty, type QueueCount } from '../../queues/prove-empty.js';
+import { countMessages, quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
+import { allEmpty, type EmptinessRequest, judgeCount, proveEmpty, type QueueCount } from '../../queues/prove-empty.js';
 import { isServing, parseShardName } from '../../queues/shards.js';
 import { wasNamed } from '../../runs/engine/consent.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -179,6 +179,7 @@ export const contentOf = ({ name, messages, state }: Queue): string =>
 /** Waits until the shards of the plan hold no ready or unacknowledged message. `timeout` is in seconds. Throws TimedOut. */
 export async function awaitEmptyShards(engine: Engine, state: ClusterState, timeout: number): Promise<void> {
   const { clock, signal, stopwatch } = engine;
+  const { vhost } = layoutOf(engine.plan);
   let emptySince: number | undefined;
   let filled: readonly NamedQueue[] = [];
   const ask = async () => {
@@ -194,8 +195,9 @@ export async function awaitEmptyShards(engine: Engine, state: ClusterState, time
       return left === undefined ? reason : { reason, left };
     }
     emptySince = since;
-    const isCertain = shards.every(({ type }) => type === 'classic') || clock.now() - since >= quorumCountLagMs;
-    return isCertain || 'the shards look empty; waiting for quorum queues to update their counts';
+    const hasHeld = clock.now() - since >= quorumCountLagMs;
+    const count = () => countShards(engine, shards, hasHeld);
+    return allEmpty(await proveEmpty(engine.cluster.api, { vhost, count }));
   };
   const report = (reason: string) => engine.emit({ event: 'waiting', state, reason });
   await stopwatch
@@ -204,6 +206,27 @@ export async function awaitEmptyShards(engine: Engine, state: ClusterState, time
       if (!(cause instanceof TimedOut) || filled.length === 0 || state !== 'await-empty-shards') throw cause;
       throw new TimedOut(cause.message, { accept: discarding(filled), cause });
     });
+}
+
+/** A machine may ban an address after repeated failures to log in. */
+const withoutTool = new WeakSet<Engine['cluster']>();
+
+/** Asks the shards themselves where that is possible. `hasHeld`: the statistics have said 0 for as long as they can lag. */
+async function countShards(
+  { cluster, plan }: Engine,
+  shards: readonly NamedQueue[],
+  hasHeld: boolean,
+): Promise<readonly QueueCount[]> {
+  const names = new Set<unknown>(shards.map(({ name }) => name));
+  const counts = await countMessages(cluster.api, {
+    vhost: layoutOf(plan).vhost,
+    only: ({ name }) => names.has(name),
+    expected: names.size,
+    node: withoutTool.has(cluster) ? undefined : () => cluster.answering(),
+    acceptsLag: true,
+  });
+  if (counts.some(({ isLagging }) => isLagging)) withoutTool.add(cluster);
+  return counts.map((count) => ({ ...count, isLagging: count.isLagging && !hasHeld }));
 }
 
 const discardFinding = ({ name }: NamedQueue): string => `the messages in ${joinNames([name])} are discarded`;
@@ -226,7 +249,8 @@ export async function deleteShards(
     progress?.(done, shards.length);
     engine.signal.throwIfAborted();
     const withMessages = mayDiscard(shard);
-    if (!withMessages && !(await isStillEmpty(api, vhost, shard)))
+    // Consumers are still connected, and `if-empty` would not see their unacknowledged messages.
+    if (!withMessages && !(await isStillEmpty(api, vhost, () => countShards(engine, [shard], true))))
       throw new CheckFailed(`${shard.name} is no longer known to be empty, and was not deleted`);
     const ifEmpty = !withMessages && shard.type === 'classic';
     if (await isFound(deleteQueue(api, vhost, shard.name, { ifEmpty }))) continue;
@@ -238,9 +262,12 @@ export async function deleteShards(
   }
 }
 
-/** The count of the shard must be current. A quorum queue is asked once more with a fetch, unless it refuses that. */
-export const isStillEmpty = async (api: ManagementApi, vhost: string, shard: QueueCount): Promise<boolean> =>
-  allEmpty(await proveEmpty(api, { vhost, count: async () => [shard], fetch: true })) === true;
+/** After the count, a quorum queue is asked once more with a fetch, unless it refuses that. */
+export const isStillEmpty = async (
+  api: ManagementApi,
+  vhost: string,
+  count: EmptinessRequest['count'],
+): Promise<boolean> => allEmpty(await proveEmpty(api, { vhost, count, fetch: true })) === true;
 
 export const shardingProgress: ClusterProcedure<ShardingPlan>['progress'] = async ({ api }, { sharded }) => {
   if (sharded === undefined) return { details: [] };

@@ -29,7 +29,7 @@ function queueRow(
     step,
     open: () => {
       const scene: Doomed = { ...open(), queue: { state: 'running', messages: 0, ...queue }, deletions: [] };
-      const { api } = scene.run;
+      const { api } = scene.run.cluster;
       const { request } = api;
       const others = scene.answers['queues/shop'] as (() => Queue[]) | undefined;
       scene.answers['queues/shop'] = () => {
@@ -96,6 +96,8 @@ const shardEngine = ({ engine }: MigrationRun) =>
 function withShard() {
   const scene = lockedOut({});
   scene.answers[`POST queues/shop/${shard.name}/get`] = () => [];
+  const tool = () => Promise.reject(new Unavailable('no SSH'));
+  Object.assign(scene.run.cluster, { answering: async () => ({ name: 'rabbit@mq1', tool }) });
   return scene;
 }
 
