@@ -3,6 +3,7 @@ import type { Cluster } from '../cluster/cluster.js';
 import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type DeliveryLimit, findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import { hasSingleConsumer } from '../queues/single-consumer.js';
 import { commandToType } from '../text/advice.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
 import { amqp10Losses, convertsAmqp10, findAmqp10Use } from './amqp10.js';
@@ -154,8 +155,7 @@ export class Dump {
     const { cluster, signal, note } = this.#context;
     if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
     const { ready, consumers } = await countQueue(session, cluster, vhost, { ...definition, name: queue });
-    const hasSingleConsumer = definition.arguments?.['x-single-active-consumer'] === true;
-    if (hasSingleConsumer && consumers > 0 && this.#type === 'quorum')
+    if (hasSingleConsumer(definition) && consumers > 0 && this.#type === 'quorum')
       throw new CheckFailed(`quorum queue "${queue}" delivers only to its single active consumer`, {
         hint: 'Stop its consumers first.',
       });
@@ -164,7 +164,7 @@ export class Dump {
         `Warning: queue "${queue}" has ${counted(consumers, 'consumer')}. The dump lacks the messages that they take or hold.`,
       );
     // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
-    const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer);
+    const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer(definition));
     const count = Math.min(ready, limit);
     const risk = this.#request.removes ? undefined : await guard.risk(count);
     if (risk !== undefined) {

@@ -147,7 +147,7 @@ class Client implements ManagementApi {
   #prepare(
     method: Method,
     path: Path,
-    { body, chunks, query, headers }: RequestOptions,
+    { body, chunks, query, headers, isBulk }: RequestOptions,
     authorization: string,
   ): Omit<HttpRequest, 'signal'> {
     return {
@@ -163,6 +163,7 @@ class Client implements ManagementApi {
         'content-type': 'application/json',
       },
       body: body === undefined ? chunks?.() : printJson(body),
+      isBulk,
     };
   }
 

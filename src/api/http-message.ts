@@ -12,6 +12,7 @@ export interface HttpRequest {
   readonly headers: Readonly<Record<string, string>>;
   /** An iterable is streamed. */
   readonly body: string | AsyncIterable<Uint8Array> | undefined;
+  readonly isBulk?: true | undefined;
   readonly signal: AbortSignal;
 }
 

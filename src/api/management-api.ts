@@ -10,6 +10,8 @@ export function path(literals: TemplateStringsArray, ...values: readonly string[
   ) as Path;
 }
 
+export const bulkRequests = 64;
+
 export interface RequestOptions {
   /** Sent as JSON. */
   readonly body?: unknown;
@@ -23,6 +25,8 @@ export interface RequestOptions {
   readonly login?: { readonly username: string; readonly password: string };
   /** Returns the response as raw text instead of parsing JSON. */
   readonly asText?: true;
+  /** One of up to `bulkRequests` that are sent at the same time, each on a connection of its own. */
+  readonly isBulk?: true;
   readonly signal?: AbortSignal;
   /** Timeout in ms for the whole request; throws TimedOut. */
   readonly deadline?: number;

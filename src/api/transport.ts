@@ -6,6 +6,7 @@ import { onAbort } from '../async/on-abort.js';
 import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
 import { createConnector } from './connector.js';
 import type { HttpRequest, HttpResponse } from './http-message.js';
+import { bulkRequests } from './management-api.js';
 import { type HttpProxy, parseProxy } from './proxy.js';
 
 /** Enough for a command's parallel requests, few enough for a busy node. */
@@ -28,6 +29,8 @@ const poolOptions: Pool.Options = {
 /** Sends requests to one server with undici, and never repeats one. Import this file on demand: undici is slow to load. */
 export class Transport {
   readonly #pool: Pool;
+  /** An SSH tunnel can cost a login for each connection, so it has no larger pool. */
+  readonly #bulkPool: Pool;
   readonly #origin: string;
   /** A proxy forwards plain HTTP request by request. For TLS, the connector asks the proxy for a tunnel instead. */
   readonly #forwardProxy: HttpProxy | undefined;
@@ -51,6 +54,9 @@ export class Transport {
       );
     };
     this.#pool = new Pool(endpoint.origin, { ...poolOptions, connect });
+    this.#bulkPool = settings.connect
+      ? this.#pool
+      : new Pool(endpoint.origin, { ...poolOptions, connections: bulkRequests, connect });
   }
 
   /** Rejects with the reason of the signal, an error of the connector, or an error of undici. */
@@ -59,7 +65,10 @@ export class Transport {
     await setImmediate();
     request.signal.throwIfAborted();
     return new Promise((resolve, reject) => {
-      this.#pool.dispatch(this.#options(request), responseHandler(request.signal, resolve, reject));
+      (request.isBulk ? this.#bulkPool : this.#pool).dispatch(
+        this.#options(request),
+        responseHandler(request.signal, resolve, reject),
+      );
     });
   }
 
@@ -67,7 +76,7 @@ export class Transport {
   async close(): Promise<void> {
     const reason = new Error('closed');
     this.#closing.abort(reason);
-    await this.#pool.destroy(reason);
+    await Promise.all([...new Set([this.#pool, this.#bulkPool])].map((pool) => pool.destroy(reason)));
     // The pool forgets a client that failed to connect, although that client continues to serve queued requests.
     for (const socket of this.#sockets) socket.destroy(reason);
   }

@@ -5,8 +5,8 @@ import { getMessages } from '../api/messages.js';
 import type { Queue } from '../api/queues.js';
 import { mapSideBySide } from '../async/side-by-side.js';
 import { counted } from '../format/prose.js';
-import { refusesFetch } from './rules/arguments.js';
 import { isServing } from './shards.js';
+import { refusesFetch } from './single-consumer.js';
 
 /** `reason` continues a sentence that begins with the queue, as in `has 3 messages`. */
 export type Emptiness =

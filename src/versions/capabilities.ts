@@ -243,6 +243,8 @@ export const features = {
   // Unless the queue has a limit.
   quorum_messages_in_memory: { until: '3.10.0' },
   quorum_priorities: { since: '4.0.0' },
+  // rabbit_fifo: a returned message can wait for a time, and is then neither ready nor unacknowledged.
+  quorum_delayed_messages: { since: '4.3.0' },
   quorum_32_priorities: { since: '4.3.0' },
   // Properties and headers count towards max-length-bytes. A classic queue counts only bodies.
   quorum_counts_properties: { since: '4.3.0' },

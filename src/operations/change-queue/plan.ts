@@ -10,6 +10,7 @@ import { policyDefinitionOf } from '../../queues/rules/policy.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { willCountDirectly } from '../migrate-queues/direct-counts.js';
 import { keptQueues } from '../migrate-queues/plan/kept-queues.js';
 import { isTemporary, type Migration, readMigrations } from '../migrate-queues/plan/record.js';
 import { measureRoundTrip, referenceSpeed, totalOf } from '../migrate-queues/plan/speed.js';
@@ -43,7 +44,13 @@ export async function planChange(
   const kept = keptQueues(vhost, queues, version);
   const [messages, bytes] = [totalOf(queues, 'messages'), totalOf(queues, 'bytes')];
   const moving = [...queues, ...kept];
-  const seconds = outageSeconds(vhost, moving, speed, moving.some(involvesQuorum) && (await reachesAmqp(cluster)));
+  const hasAmqp = moving.some(involvesQuorum) && (await reachesAmqp(cluster));
+  const isDirect = await willCountDirectly(cluster, moving, {
+    version,
+    hasAmqp,
+    roundTripSeconds: speed.roundTripSeconds,
+  });
+  const seconds = outageSeconds(vhost, moving, speed, { hasAmqp, isDirect });
   const plan: VhostPlan = { ...nothing, queues, kept, copies, messages, bytes, seconds, clients: [] };
   const migration: Migration = {
     way: 'in-place',

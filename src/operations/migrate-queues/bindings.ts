@@ -42,8 +42,9 @@ export async function saveBindings(run: MigrationRun, queues: readonly PlannedQu
 }
 
 /** Lists the bindings without those of the default exchange and of temporary exchanges. */
-export async function explicitBindings({ api }: MigrationRun, vhost: string): Promise<readonly Binding[]> {
-  const all = await listBindings(api, vhost, ['source', 'destination', 'destination_type', 'routing_key', 'arguments']);
+export async function explicitBindings({ api, lists }: MigrationRun, vhost: string): Promise<readonly Binding[]> {
+  const columns = ['source', 'destination', 'destination_type', 'routing_key', 'arguments'];
+  const all = await lists.share(`bindings ${vhost}`, () => listBindings(api, vhost, columns));
   return all.filter(({ source = '' }) => source !== '' && !isTemporary({ name: source }));
 }
 

@@ -24,12 +24,13 @@ export async function settledDifferences(run: MigrationRun, compare: () => Promi
   while (differences.some(({ missing }) => missing > 0) && clock.now() <= deadline) {
     run.report(countsPending);
     await clock.sleep(500, signal);
+    run.lists.forget();
     differences = await compare();
   }
   return differences;
 }
 
-const countsPending = 'the quorum queues have not published their counts yet';
+const countsPending = 'the management statistics have no current counts of the quorum queues yet';
 
 /** Afterwards the count of a quorum queue includes all that happened before the call. `isOver` can end the wait each second. */
 export async function awaitQuorumCounts(run: MigrationRun, isOver?: () => Promise<boolean>): Promise<void> {
@@ -37,6 +38,7 @@ export async function awaitQuorumCounts(run: MigrationRun, isOver?: () => Promis
   run.report(countsPending);
   for (let second = 0; second < quorumCountSeconds; second++) {
     const [, mayEnd] = await Promise.all([clock.sleep(1000, signal), isOver?.()]);
+    run.lists.forget();
     if (mayEnd) return;
   }
 }

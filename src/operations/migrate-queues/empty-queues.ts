@@ -10,6 +10,7 @@ interface Proof {
   /**
    * What completes a 0 that a quorum queue has in the statistics: a `fetch`, which needs a connection, or a `wait` for
    * newer statistics. `proven` means that one of them has passed, and that nothing could reach the queue since.
+   * A run that asks its queues for their counts needs neither, but it still makes the fetch.
    */
   readonly by: 'fetch' | 'wait' | 'proven';
   /** Runs once before the fetches. */
@@ -23,13 +24,14 @@ export function askIfEmpty(
   { vhost = run.record.vhost, by, beforeFetch }: Proof,
 ): Promise<ReadonlyMap<string, Emptiness>> {
   const count = async () => {
+    // No deletion may rely on a list that an earlier step has read.
+    run.lists.forget();
     const found = await run.countedQueues(names, vhost);
+    const isLagging = by !== 'proven' && run.directCounts?.way === undefined;
     // A classic queue that has a count has answered itself.
     return names
       .flatMap<Queue>((name) => found.get(name) ?? [])
-      .map((queue) =>
-        queue.type === 'quorum' ? { ...queue, isLagging: by !== 'proven' } : { state: 'live', ...queue },
-      );
+      .map((queue) => (queue.type === 'quorum' ? { ...queue, isLagging } : { state: 'live', ...queue }));
   };
   const fetch = async (quorum: readonly string[], fetchOne: (name: string) => Promise<void>) => {
     await beforeFetch?.();

@@ -3,13 +3,14 @@
 
 import { setConnectionLimit } from '../../api/limits.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { federatedExchanges, hasFederationKey, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { federatedExchanges, hasFederationKey, reachedQueues } from '../../queues/rules/routes.js';
 import { connectionsIn, disconnect } from '../../runs/vhosts/connections.js';
 import type { MigrationRun } from './migration-run.js';
 
 /** Returns the names of the queues that federation links can fill, also with dead letters. */
-export async function fedByLinks({ api, record: { vhost, queues } }: MigrationRun): Promise<ReadonlySet<string>> {
-  const routes = await readRoutes(api, vhost);
+export async function fedByLinks(run: MigrationRun): Promise<ReadonlySet<string>> {
+  const { queues } = run.record;
+  const routes = await run.routes();
   const fed = new Set([
     ...federatedExchanges(routes).flatMap((exchange) => reachedQueues(routes, { exchange })),
     ...queues.filter(({ before }) => hasFederationKey(before.definition)).map(({ name }) => name),

@@ -17,11 +17,10 @@ import { allEmpty } from '../../queues/prove-empty.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { noLimit, type PolicyUser, reassignPolicies } from '../../queues/quorum/policies.js';
 import type { Settings } from '../../queues/quorum/settings.js';
-import { hasSingleConsumer } from '../../queues/rules/arguments.js';
 import { getDefinition } from '../../queues/rules/delivery-limit.js';
 import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.js';
-import { readRoutes } from '../../queues/rules/routes.js';
+import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { awaitQuorumCounts } from './counts.js';
 import { askIfEmpty } from './empty-queues.js';
@@ -99,11 +98,7 @@ export async function prepare(run: MigrationRun): Promise<void> {
 /** Clients create and fill delay queues until the lock-out, so the kept queues are chosen again after it. */
 export async function addKeptQueues(run: MigrationRun): Promise<void> {
   const { api, record, version } = run;
-  const [present, all, routes] = await Promise.all([
-    run.queues(),
-    readVhostPolicies(api, record.vhost),
-    readRoutes(api, record.vhost),
-  ]);
+  const [present, all, routes] = await Promise.all([run.queues(), readVhostPolicies(api, record.vhost), run.routes()]);
   const replaced = replacedQueues(record);
   const found = keptQueues({ ...all, queues: [...present.values()], routes }, replaced, version);
   const planned = new Map(record.queues.filter(isKept).map((queue) => [queue.name, queue]));
@@ -261,9 +256,11 @@ export const mayHold = ({ counted, retried, emptied }: Migration): boolean =>
 
 export const heldFor = (queues: QueuesByName, name: string): number => messagesIn(queues, ...holdingNames(name));
 
-/** Counts the migrated queues and their holding queues. */
-export const countAll = (run: MigrationRun): Promise<QueuesByName> =>
-  run.countedQueues(run.record.queues.flatMap(({ name }) => [name, ...holdingNames(name)]));
+/** Names the migrated queues and their holding queues. */
+export const allNames = ({ record }: MigrationRun): readonly string[] =>
+  record.queues.flatMap(({ name }) => [name, ...holdingNames(name)]);
+
+export const countAll = (run: MigrationRun): Promise<QueuesByName> => run.countedQueues(allNames(run));
 
 /** Empties the queues. If federation links fill some of them, the connection limit can be 0 afterwards. */
 export async function moveToHolding(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {
@@ -352,6 +349,7 @@ export async function forwardExpired(run: MigrationRun): Promise<void> {
 export async function removeHolding(run: MigrationRun): Promise<void> {
   const { api, record } = run;
   const names = record.queues.flatMap(({ name }) => holdingNames(name));
+  run.lists.forget();
   const queues = await run.queues();
   // A quorum queue that is half declared or half deleted answers no question.
   if (mayHold(record) || (!record.emptied && names.some((name) => hasMessages(queues, name))))
@@ -369,7 +367,7 @@ export async function removeHolding(run: MigrationRun): Promise<void> {
 }
 
 async function demandEmpty(run: MigrationRun, names: readonly string[]): Promise<void> {
-  await countAll(run);
+  await run.answeringQueues(allNames(run));
   const answer = await areEmpty(run, names);
   if (answer === true) return;
   const hint = `To return them to their queue, which keeps its present form: ${run.command('abort')}`;

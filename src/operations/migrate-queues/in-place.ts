@@ -5,7 +5,7 @@ import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { type Routes, reachedQueues } from '../../queues/rules/routes.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { demandOneSide } from '../../runs/steps/one-side.js';
 import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
@@ -26,6 +26,7 @@ import {
   settledDifferences,
   withReadyCounts,
 } from './counts.js';
+import { prepareDirectCounts } from './direct-counts.js';
 import { readExpiries } from './expiries.js';
 import {
   addKeptQueues,
@@ -127,6 +128,7 @@ async function closeVhost(run: MigrationRun): Promise<void> {
     run.countReady = await tryAmqp(run.cluster, vhost, run.engine.signal);
   if (access === undefined) await noteFlows(run.engine, `the lock-out of ${vhost}`, vhost);
   if (access === undefined) run.expiries = await readExpiries(run);
+  if (access === undefined && counted === undefined) run.directCounts = await prepareDirectCounts(run);
   await demandMembers(run, run.isReversible ? anyFault : ['split']);
   // Clients have used the queues since the last attempt.
   if (access === undefined && counted !== undefined && run.isReversible)
@@ -142,7 +144,8 @@ async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
   const { queues } = run.record;
   const replaced = replacedQueues(run.record);
   if (run.record.counted === undefined) {
-    await awaitFirstCounts(run);
+    const isDirect = await run.directCounts?.begin();
+    if (!isDirect) await awaitFirstCounts(run);
     const found = await countAll(run);
     const changed = replaced.find((queue) => {
       const now = found.get(queue.name);
@@ -157,7 +160,7 @@ async function moveOut(run: MigrationRun): Promise<Partial<Migration>> {
     if (run.record.command !== undefined) await checkLifetimes(run, found);
     await saveBindings(run, queues);
     await saveRings(run);
-    await run.save({ counted: queues.map(total) });
+    await run.save({ counted: queues.map(total), ...(isDirect && { outrunsStatistics: true }) });
   }
   await divert(run, await fedByDeadLetters(run));
   await moveToHolding(run, queues);
@@ -207,7 +210,7 @@ async function checkHeld(run: MigrationRun): Promise<void> {
 
 /** The plan judged its own counts. A backlog that came later must outlast the return of the consumers. */
 async function checkLifetimes(run: MigrationRun, counts: QueuesByName): Promise<void> {
-  const [routes, existing] = await Promise.all([readRoutes(run.api, run.record.vhost), run.queues()]);
+  const [routes, existing] = await Promise.all([run.routes(), run.queues()]);
   for (const queue of replacedQueues(run.record)) {
     const [waiting, lifetime] = [messagesIn(counts, queue.name), backlogLifetime(queue, routes, existing)];
     if (waiting === 0 || lifetime >= 60_000) continue;
@@ -226,7 +229,7 @@ async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {
     run,
     queues.filter((queue) => !returnsLate(queue)),
   );
-  const routes = await readRoutes(run.api, run.record.vhost);
+  const routes = await run.routes();
   let found: QueuesByName = new Map();
   // The queues are new and have no consumers, so an old count can only be too low.
   const differences = await settledDifferences(run, async () => {
@@ -273,8 +276,7 @@ export async function compareWith(
   expiryOf: Expiry,
   known?: { readonly routes: Routes; readonly found: QueuesByName },
 ) {
-  const routes = known?.routes ?? (await readRoutes(run.api, run.record.vhost));
-  const found = known?.found ?? (await countAll(run));
+  const [routes, found] = await Promise.all([known?.routes ?? run.routes(), known?.found ?? countAll(run)]);
   return compareCounts(
     run.record.queues.map((queue, index) => ({
       name: queue.name,

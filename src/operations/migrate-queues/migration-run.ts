@@ -1,8 +1,9 @@
 import { printJson } from '../../api/json.js';
-import type { ManagementApi } from '../../api/management-api.js';
+import { bulkRequests, type ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
 import { listEveryQueue, listQueueRecords, type Queue } from '../../api/queues.js';
 import { QueueUnlisted } from '../../api/unlisted-queues.js';
+import { requestsAtOnce } from '../../async/side-by-side.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { commandOfRun } from '../../cluster/runs/lock-record.js';
 import { storedMigration } from '../../cluster/runs/migration-objects.js';
@@ -10,16 +11,20 @@ import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { Unavailable } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { judgeCount } from '../../queues/prove-empty.js';
+import { type Routes, readRoutes } from '../../queues/rules/routes.js';
+import { changeEach } from '../../runs/engine/change-each.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { StateWork } from '../../runs/engine/state-work.js';
 import type { Poll, PollOptions } from '../../runs/engine/wait-until.js';
 import type { VhostRun } from '../../runs/vhosts/vhost-run.js';
 import { commandToType } from '../../text/advice.js';
+import type { DirectCounts } from './direct-counts.js';
 import type { Expiries } from './expiries.js';
 import { anyFault, demandMembers } from './members.js';
 import { isTemporary, type Migration, migrationParameter, storeMigration } from './plan/record.js';
 import { measureRoundTrip } from './plan/speed.js';
 import type { CountReady } from './ready-counts.js';
+import { SharedLists } from './shared-lists.js';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;
 
@@ -35,9 +40,13 @@ export class MigrationRun extends StateWork implements VhostRun {
   expiries: Expiries | undefined;
   /** Present if AMQP worked before this process locked the clients out. */
   countReady: CountReady | undefined;
+  /** Present if this process can ask the quorum queues for their counts. */
+  directCounts: DirectCounts | undefined;
+  readonly lists: SharedLists;
   /** The run returns the messages and lets the clients in, also where some queues are down. */
   isReopening = false;
   #roundTrip: number | undefined;
+  #lockCheck = { at: Number.NEGATIVE_INFINITY, passed: Promise.resolve() };
 
   constructor(
     engine: Engine,
@@ -49,7 +58,8 @@ export class MigrationRun extends StateWork implements VhostRun {
   ) {
     super(engine);
     this.cluster = engine.cluster;
-    this.api = engine.cluster.api;
+    this.lists = new SharedLists(engine.cluster.api, engine.clock, () => this.record.access !== undefined);
+    this.api = this.lists.api;
   }
 
   /** Performs a state unless the record has it as done, and records it with the changes that `perform` returns. */
@@ -65,7 +75,7 @@ export class MigrationRun extends StateWork implements VhostRun {
   async save(changes: Partial<Migration> = {}): Promise<void> {
     const record = { ...this.record, ...changes };
     const name = migrationParameter(record.vhost);
-    await this.engine.lock.check();
+    await this.#checkLock();
     await storeMigration(this.api, record, this.engine.plan.members);
     await this.wait(async () => {
       const { text } = storedMigration(await getGlobalParameter(this.api, name));
@@ -79,6 +89,35 @@ export class MigrationRun extends StateWork implements VhostRun {
     await deleteGlobalParameter(this.api, migrationParameter(this.record.vhost));
   }
 
+  #checkLock(): Promise<void> {
+    this.#lockCheck = { at: this.engine.clock.now(), passed: this.engine.lock.check() };
+    return this.#lockCheck.passed;
+  }
+
+  /** While clients are out, a check of the lock serves for a second, also for the next series of changes. */
+  override async each<T>(
+    doing: string,
+    items: readonly T[],
+    change: (item: T) => Promise<unknown>,
+    atOnce = requestsAtOnce,
+  ): Promise<void> {
+    if (this.record.access === undefined) return super.each(doing, items, change, atOnce);
+    const { clock, signal } = this.engine;
+    const check = () => (clock.now() - this.#lockCheck.at < 1000 ? this.#lockCheck.passed : this.#checkLock());
+    const options = { doing, atOnce, report: (text: string) => this.report(text) };
+    await changeEach({ clock, signal, lock: { check } }, items, (item) => check().then(() => change(item)), options);
+  }
+
+  /** Like `each`, with many more requests at a time. It is for the downtime, when no client needs the virtual host. */
+  async eachInBulk<T>(doing: string, items: readonly T[], change: (item: T) => Promise<unknown>): Promise<void> {
+    this.lists.isBulk = true;
+    try {
+      await this.each(doing, items, change, bulkRequests);
+    } finally {
+      this.lists.isBulk = false;
+    }
+  }
+
   /** True until a run in place sends its first deletion. */
   get isReversible(): boolean {
     const { way, deleting, done } = this.record;
@@ -89,12 +128,14 @@ export class MigrationRun extends StateWork implements VhostRun {
   override wait(ask: Poll, options: Partial<PollOptions> = {}): Promise<void> {
     const { clock } = this.engine;
     let checkAt = clock.now() + patienceMs;
+    let polls = 0;
     const askOrGiveUp: Poll = async (progressed) => {
       const { access, aborting } = this.record;
       if (access !== undefined && (aborting || this.isReversible) && clock.now() >= checkAt) {
         checkAt = clock.now() + 2000;
         await demandMembers(this, anyFault);
       }
+      if (polls++ > 0) this.lists.forget();
       return ask(progressed);
     };
     return super.wait(askOrGiveUp, options);
@@ -143,7 +184,9 @@ export class MigrationRun extends StateWork implements VhostRun {
       into !== undefined || isTemporary(queue) || own.some(({ name }) => name === queue.name);
     let queues: readonly Queue[] = [];
     const list = async (): Promise<true> => {
-      queues = await listEveryQueue(this.api, vhost, columns, (queue) => ifUnlisted !== 'name' && isInvolved(queue));
+      queues = await this.lists.share(`queues ${ifUnlisted === 'name'} ${own.length} ${vhost}`, () =>
+        listEveryQueue(this.api, vhost, columns, (queue) => ifUnlisted !== 'name' && isInvolved(queue)),
+      );
       return true;
     };
     await list().catch((error: unknown) =>
@@ -152,14 +195,24 @@ export class MigrationRun extends StateWork implements VhostRun {
     return new Map(queues.map((queue) => [queue.name ?? '', withoutFalseCount(queue)]));
   }
 
+  routes(): Promise<Routes> {
+    return this.lists.share('routes', () => readRoutes(this.api, this.record.vhost));
+  }
+
   /** Returns the node of each queue, or of its leader. */
   async homes(): Promise<ReadonlyMap<string | undefined, string | undefined>> {
     const queues = await listQueueRecords(this.api, this.record.vhost, ['node']);
     return new Map(queues.map(({ name, node }) => [name, node]));
   }
 
+  /** Like `answeringQueues`. A step that acts on the counts of the named queues must take them from here. */
+  countedQueues(names: readonly string[], vhost = this.record.vhost): Promise<QueuesByName> {
+    const list = () => this.answeringQueues(names, vhost);
+    return this.directCounts?.correct(list, names) ?? list();
+  }
+
   /** Like `queues`, but waits until each of the named queues has a count or does not exist. */
-  async countedQueues(names: readonly string[], vhost = this.record.vhost): Promise<QueuesByName> {
+  async answeringQueues(names: readonly string[], vhost = this.record.vhost): Promise<QueuesByName> {
     let queues: QueuesByName = new Map();
     await this.wait(async () => {
       queues = await this.queues(vhost);

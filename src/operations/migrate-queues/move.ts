@@ -75,7 +75,12 @@ export async function moveMessages(
     await shovels.stopDoubtful();
     await shovels.stop([...emptied, ...stalled]);
     const idle = waiting.filter((move) => !shovels.has(move));
-    if (!keepsLinksOut) await shovels.fill(idle, lengthOf);
+    // AMQP cannot count a quorum queue while a shovel consumes from it.
+    const mayCount = !keepsLinksOut && run.directCounts?.way === 'amqp' && running().length === 0;
+    const counted = mayCount ? idle.filter(({ source }) => counts.isQuorum(source) && !everMoved.has(source)) : [];
+    for (const { source } of counted) everMoved.add(source);
+    if (counted.length > 0) await shovels.moveCounted(counted, lengthOf);
+    else if (!keepsLinksOut) await shovels.fill(idle, lengthOf);
     else if (idle.length > 0 || (areLinksAdmitted && waiting.length > 0)) {
       await shovels.stop(running());
       areLinksAdmitted = true;
@@ -89,7 +94,7 @@ export async function moveMessages(
     [total, fewest] = [Math.max(total, left), Math.min(fewest, left)];
     const progress = progressText(total, left, (clock.now() - startedAt) / 1000);
     if (left > 0) run.report(progress);
-    return isDone || hasAdvanced || progress;
+    return isDone || hasAdvanced || counted.length > 0 || progress;
   };
   try {
     while (!isDone) {

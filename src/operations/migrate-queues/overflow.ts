@@ -172,7 +172,13 @@ async function awaitWithinLimits(
   if (!hasCurrentCounts) await awaitQuorumCounts(run);
   let named = '';
   const ask = async () => {
-    const found = await run.queues(vhost, 'throw');
+    const list = () => run.queues(vhost, 'throw');
+    // `move-in` may have ended with counts that the statistics do not have yet.
+    const direct = hasCurrentCounts ? run.directCounts : undefined;
+    const found = await (direct?.correct(
+      list,
+      doubtful.map(({ name = '' }) => name),
+    ) ?? list());
     const samples = readsSizes ? await listQueues(api, vhost, ['messages', 'message_bytes', 'open_files']) : [];
     for (const queue of doubtful) {
       const { name = '' } = queue;

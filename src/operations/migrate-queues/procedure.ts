@@ -11,7 +11,7 @@ import { buildBeside } from './beside.js';
 import { endShovels } from './end-shovels.js';
 import { emptyVhost, reopenVhost } from './finish.js';
 import { convertInPlace } from './in-place.js';
-import { MigrationRun } from './migration-run.js';
+import { MigrationRun, quorumCountSeconds } from './migration-run.js';
 import { noteEarlierDeletions } from './old-replicas.js';
 import type { MigrationRunPlan } from './options.js';
 import { parseMigration, readMigration } from './plan/record.js';
@@ -111,6 +111,11 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
   const { vhost, into = vhost } = run.record;
   try {
     for (const name of new Set([vhost, into])) await borrowPermissions(run, name);
+    if (run.record.outrunsStatistics && !run.record.emptied) {
+      const message = `waiting ${quorumCountSeconds} s, until the management statistics show what this run has moved`;
+      run.engine.emit({ event: 'note', message });
+      await run.engine.clock.sleep(quorumCountSeconds * 1000, run.engine.signal);
+    }
     await noteEarlierDeletions(run);
     return await work();
   } catch (error) {

@@ -33,7 +33,17 @@ export async function closeAndProve(
     isProven = areEmpty && !hasLinks;
   }
   await refuseAllConnections(run, vhost);
-  if (!isProven) await awaitQuorumCounts(run);
+  const { directCounts } = run;
+  // AMQP cannot count in a closed virtual host, so its last count stands. The node tool can.
+  if (directCounts?.way === 'amqp') {
+    if (isProven)
+      return askIfEmpty(
+        run,
+        names.filter((name) => !quorum.includes(name)),
+        { by: 'proven' },
+      );
+    await directCounts.giveUp();
+  } else if (!isProven && directCounts?.way === undefined) await awaitQuorumCounts(run);
   return askIfEmpty(run, names, { by: 'proven' });
 }
 

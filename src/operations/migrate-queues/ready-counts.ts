@@ -25,7 +25,7 @@ const channels = 32;
 export async function tryAmqp(cluster: Cluster, vhost: string, signal: AbortSignal): Promise<CountReady | undefined> {
   let works = (await isDirect(cluster).catch(asUnknown)) === true;
   const countReady: CountReady = async (names) => {
-    const counts = works ? await askOverAmqp(cluster, vhost, names, signal) : undefined;
+    const counts = works ? await withAmqp(cluster, vhost, signal, (session) => countIdle(session, names)) : undefined;
     works = counts !== undefined;
     return counts;
   };
@@ -49,14 +49,22 @@ async function isDirect(cluster: Cluster): Promise<boolean> {
   return own.some((listener) => listener.port === port && (!mayBeForwarded || isHere(listener.node)));
 }
 
-/** Each call has its own connection, because a run deletes a queue only while its virtual host has no connection. */
-const askOverAmqp = (cluster: Cluster, vhost: string, names: readonly string[], signal: AbortSignal) =>
+/**
+ * Undefined if AMQP fails or is slow. Each call has its own connection, because a run deletes a queue only while its
+ * virtual host has no connection.
+ */
+export const withAmqp = <T>(
+  cluster: Cluster,
+  vhost: string,
+  signal: AbortSignal,
+  count: (session: AmqpSession) => Promise<T>,
+) =>
   briefly(async (ended) => {
     const options = { vhost, name: 'rabbitctl (counting)', isUnasked: true, signal: ended, warn: () => {} };
     const session = await openAmqp(cluster, options);
     if (ended.aborted) session.destroy();
     else onAbort(ended, () => session.destroy());
-    const counts = await countIdle(session, names);
+    const counts = await count(session);
     await session.close();
     return counts;
   }).finally(() => signal.throwIfAborted());
@@ -72,9 +80,9 @@ async function countIdle(session: AmqpSession, names: readonly string[]): Promis
 }
 
 /** Undefined if the work fails or is slow. Its signal is aborted when this returns. */
-function briefly<T>(work: (ended: AbortSignal) => Promise<T>): Promise<T | undefined> {
+export function briefly<T>(work: (ended: AbortSignal) => Promise<T>, seconds = patience): Promise<T | undefined> {
   const ended = new AbortController();
-  return withTimeLimit(systemClock, patience, work(ended.signal))
+  return withTimeLimit(systemClock, seconds, work(ended.signal))
     .catch(asUnknown)
     .finally(() => ended.abort());
 }

@@ -1,19 +1,21 @@
 // A relay is an exchange with the bindings of a queue, and leads to its holding queue. It catches the messages that the
 // broker routes by itself while clients are out, and keeps auto-delete exchanges alive.
 
+import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { type Binding, bindingsBetween, unbind } from '../../api/topology.js';
+import { type Binding, bindingsBetween, type Exchange, exchangeItems, unbind } from '../../api/topology.js';
+import { collectItems } from '../../async/items.js';
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { declareEntrance } from '../../queues/rules/entrance.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { reachedQueues } from '../../queues/rules/routes.js';
 import { addBinding, lacking } from '../../runs/vhosts/bindings.js';
 import { byQueue, explicitBindings, saveBindings } from './bindings.js';
 import { readPolicies } from './counts.js';
 import { markRings } from './keep-keys.js';
 import type { MigrationRun } from './migration-run.js';
 import { isTemporary, temporaryName } from './plan/record.js';
-import { replacedQueues } from './plan/targets.js';
+import { isLeased, replacedQueues, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 
 /** Moves the bindings of the queues to their relays. A message that comes between the two requests arrives twice. */
@@ -60,11 +62,48 @@ export async function fedByDeadLetters(run: MigrationRun): Promise<readonly Plan
     (queue) => queue.messages !== 0 && !held.has(queue.name) && !isTemporary(queue),
   );
   if (others.length === 0) return [];
-  const [routes, policyOf] = await Promise.all([readRoutes(run.api, vhost), readPolicies(run, vhost)]);
+  const [routes, policyOf] = await Promise.all([run.routes(), readPolicies(run, vhost)]);
   const fed = new Set(
     others.flatMap((queue) => reachedQueues(routes, deadLetterRoute(queue.arguments, policyOf(queue)))),
   );
   return replacedQueues(run.record).filter(({ name }) => fed.has(name));
+}
+
+/**
+ * Names the queues that need their relays while they are replaced: those that the broker can reach without any
+ * connection, and those behind an exchange that would vanish or change with their bindings.
+ */
+export async function needingRelays(run: MigrationRun): Promise<ReadonlySet<string>> {
+  const { vhost, queues } = run.record;
+  const [routes, exchanges, present, policyOf] = await Promise.all([
+    run.routes(),
+    collectItems(exchangeItems(run.api, vhost, ['name', 'type', 'auto_delete'])),
+    run.queues(),
+    readPolicies(run, vhost),
+  ]);
+  const isPlain = ({ name = '', type = '', auto_delete }: Exchange) =>
+    auto_delete === false &&
+    ['direct', 'fanout', 'topic', 'headers'].includes(type) &&
+    !name.startsWith('amq.rabbitmq.') &&
+    !routes.get(name)?.isFederated;
+  const deadLettersOf = (queue: Queue = {}) => reachedQueues(routes, deadLetterRoute(queue.arguments, policyOf(queue)));
+  const own = new Set<unknown>(queues.map(({ name }) => name));
+  const needing = new Set([
+    ...exchanges
+      .filter((exchange) => !isPlain(exchange))
+      .flatMap(({ name }) => reachedQueues(routes, { exchange: name })),
+    ...[...present.values()].filter((queue) => !own.has(queue.name) && !isTemporary(queue)).flatMap(deadLettersOf),
+    // A quorum queue has passed its bindings to its relay, and one with a lease could expire between two phases.
+    ...queues.filter((queue) => typesOf(queue).from === 'quorum' || isLeased(queue)).map(({ name }) => name),
+  ]);
+  // What reaches a queue can leave it as a dead letter, by its old settings or its new ones.
+  const planned = new Map(
+    queues.map((queue) => [queue.name, deadLetterRoute(queue.arguments, queue.after.definition)]),
+  );
+  for (const name of needing)
+    for (const next of [...deadLettersOf(present.get(name)), ...reachedQueues(routes, planned.get(name) ?? {})])
+      needing.add(next);
+  return needing;
 }
 
 /** Returns the queues whose relays have bindings. */

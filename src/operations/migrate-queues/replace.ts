@@ -3,7 +3,7 @@ import { listPolicies, type Policy } from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { type Binding, deleteExchange, listExchangeNames } from '../../api/topology.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
+import { mapSideBySide, requestsAtOnce } from '../../async/side-by-side.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { allEmpty } from '../../queues/prove-empty.js';
@@ -13,8 +13,8 @@ import { mergeDefinitions } from '../../queues/quorum/settings.js';
 import { addBinding, lacking } from '../../runs/vhosts/bindings.js';
 import { byQueue, explicitBindings, missingBindings, saveBindings } from './bindings.js';
 import { askIfEmpty, withMessages } from './empty-queues.js';
-import { openRelays } from './entrances.js';
-import { countAll, declarePlanned, moveToHolding, renewLeases } from './holding.js';
+import { needsGuard, openRelays } from './entrances.js';
+import { allNames, declarePlanned, moveToHolding, renewLeases } from './holding.js';
 import { restoreRings } from './keep-keys.js';
 import { awaitMembers, demandMembers, findOtherSide, MemberFault } from './members.js';
 import { isSilent, type MigrationRun } from './migration-run.js';
@@ -24,7 +24,7 @@ import { temporaryName } from './plan/record.js';
 import { haveSameArguments, inForm, isKept, isPlaceholder, replacedQueues, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
 import { closeAndProve, wasQuorum } from './quorum-sources.js';
-import { bindRelay, divert } from './relays.js';
+import { bindRelay, divert, needingRelays } from './relays.js';
 import { stopShovels } from './shovel-pool.js';
 
 /**
@@ -61,7 +61,7 @@ async function replaceOldQueues(run: MigrationRun): Promise<void> {
   const old = inForm('old', queues, await run.queues());
   const isOld = new Set(old);
   const others = queues.filter((queue) => !isOld.has(queue));
-  await run.countedQueues(others.map(({ name }) => name));
+  await run.answeringQueues(others.map(({ name }) => name));
   await restoreQueues(run, undefined, others);
   await renewLeases(run, old);
   if (old.length > 0) await (run.isReversible ? demandMembers(run) : awaitMembers(run));
@@ -80,20 +80,46 @@ async function replaceOldQueues(run: MigrationRun): Promise<void> {
   // A shovel of a killed run would declare its source again.
   await stopShovels(run, { from: vhost, to: vhost });
   const bindings = byQueue(await saveBindings(run, old));
-  const relays = await openRelays(run, [...bindings.keys()]);
   if (old.length === 0) return;
-  const [homes, current] = await Promise.all([run.homes(), explicitBindings(run, vhost)]);
+  const [relays, homes, current, needing] = await Promise.all([
+    openRelays(run, [...bindings.keys()]),
+    run.homes(),
+    explicitBindings(run, vhost),
+    // A few queues are replaced side by side anyway.
+    old.length > requestsAtOnce && !needsGuard(run) ? needingRelays(run) : undefined,
+  ]);
   const [bound, { clock }] = [byQueue(current), run.engine];
   let check = { at: clock.now(), passed: demandMembers(run) };
-  await check.passed;
-  await run.save({ deleting: quorum.map(({ name }) => name) });
-  await run.each('replacing queues', old, async (queue) => {
-    const own = bindings.get(queue.name) ?? [];
-    await bindRelay(run, queue.name, own, bound, relays);
+  const checkMembers = () => {
     if (clock.now() - check.at > 1000) check = { at: clock.now(), passed: demandMembers(run) };
-    await check.passed;
-    await replaceQueue(run, queue, own, homes.get(queue.name));
-  });
+    return check.passed;
+  };
+  await check.passed;
+  await run.save({ deleting: namesOf(quorum) });
+  const isPlain = ({ name }: PlannedQueue) => {
+    const relay = temporaryName(name, 'relay');
+    // The relay stays ready: `restoreQueues` binds it if the new queue goes down before it has its bindings.
+    return needing?.has(name) === false && !bound.has(relay) && (relays.has(relay) || !bindings.has(name));
+  };
+  await run.each(
+    'replacing queues',
+    old.filter((queue) => !isPlain(queue)),
+    async (queue) => {
+      const own = bindings.get(queue.name) ?? [];
+      await bindRelay(run, queue.name, own, bound, relays);
+      await checkMembers();
+      await replaceQueue(run, queue, own, homes.get(queue.name));
+    },
+  );
+  // Mixed deletions, declarations and bindings would wait for each other's locks in the broker.
+  const plain = old.filter(isPlain);
+  await run.eachInBulk('deleting queues', plain, (queue) => checkMembers().then(() => deleteOld(run, queue)));
+  await run.eachInBulk('declaring queues', plain, (queue) => declareNew(run, queue, homes.get(queue.name)));
+  await run.eachInBulk(
+    'binding queues',
+    plain.flatMap(({ name }) => bindings.get(name) ?? []),
+    (binding) => addBinding(run, vhost, binding),
+  );
 }
 
 const namesOf = (queues: readonly PlannedQueue[]): readonly string[] => queues.map(({ name }) => name);
@@ -101,7 +127,7 @@ const namesOf = (queues: readonly PlannedQueue[]): readonly string[] => queues.m
 /** Names the queues that should be empty by now. Waits until they and their holding queues answer. */
 async function sourceNames(run: MigrationRun): Promise<readonly string[]> {
   const { queues } = run.record;
-  return namesOf([...inForm('old', queues, await countAll(run)), ...queues.filter(isKept)]);
+  return namesOf([...inForm('old', queues, await run.answeringQueues(allNames(run))), ...queues.filter(isKept)]);
 }
 
 const hasFilledSource = async (run: MigrationRun): Promise<boolean> =>
@@ -115,16 +141,23 @@ async function replaceQueue(
 ): Promise<void> {
   const { api, record } = run;
   const { vhost } = record;
-  await deleteQueue(api, vhost, queue.name, wasQuorum(queue) ? {} : { ifEmpty: true, ifUnused: true });
+  await deleteOld(run, queue);
   // A member that has failed since the last check keeps its replica.
   if (wasQuorum(queue)) await demandMembers(run);
-  await declarePlanned(run, queue, queue.arguments, node).catch((error: unknown) =>
-    // Its node may just have failed.
-    error instanceof DataError && node !== undefined ? declarePlanned(run, queue) : Promise.reject(error),
-  );
+  await declareNew(run, queue, node);
   await mapSideBySide(bindings, (binding) => addBinding(run, vhost, binding));
   if (bindings.length > 0) await deleteExchange(api, vhost, temporaryName(queue.name, 'relay'));
 }
+
+/** `if-empty` sees only ready messages. That is enough here: without a connection, no message is unacknowledged. */
+const deleteOld = ({ api, record }: MigrationRun, queue: PlannedQueue): Promise<void> =>
+  deleteQueue(api, record.vhost, queue.name, wasQuorum(queue) ? {} : { ifEmpty: true, ifUnused: true });
+
+const declareNew = (run: MigrationRun, queue: PlannedQueue, node: string | undefined): Promise<void> =>
+  declarePlanned(run, queue, queue.arguments, node).catch((error: unknown) =>
+    // Its node may just have failed.
+    error instanceof DataError && node !== undefined ? declarePlanned(run, queue) : Promise.reject(error),
+  );
 
 /** Repairs interrupted replacements and expired queues: declares the missing ones, adds their saved bindings and removes their relays. */
 export async function restoreQueues(
@@ -153,9 +186,21 @@ export async function restoreQueues(
   const ready = new Set<unknown>(
     queues.map(({ name }) => name).filter((name) => !isSilent(present, name) && !isPlaceholder(present.get(name))),
   );
-  for (const binding of lacking(current, bindings).filter(({ destination }) => ready.has(destination))) {
-    if (hasSource(binding)) await addBinding(run, vhost, binding);
-    else run.warn(`exchange ${binding.source} no longer exists, so queue ${binding.destination} is not bound to it`);
+  const missing = lacking(current, bindings);
+  const toAdd = missing.filter(({ destination }) => ready.has(destination));
+  for (const { source, destination } of toAdd.filter((binding) => !hasSource(binding)))
+    run.warn(`exchange ${source} no longer exists, so queue ${destination} is not bound to it`);
+  // The order of the bindings matters to a consistent-hash exchange.
+  const routes = toAdd.length > requestsAtOnce ? await run.routes() : undefined;
+  const inOrder = toAdd.some(({ source = '' }) => routes?.get(source)?.type.startsWith('x-') ?? true);
+  const add = (binding: Binding) => addBinding(run, vhost, binding);
+  await run.each('binding queues', toAdd.filter(hasSource), add, inOrder ? 1 : requestsAtOnce);
+  // A queue that was replaced without its relay, and is down now, must not lose what clients send to it.
+  const isInterrupted = !run.isReversible && record.done.at(-1) === 'move-out' && !needsGuard(run);
+  const [unbound, bound] = [byQueue(missing.filter(hasSource)), byQueue(current)];
+  for (const { name } of isInterrupted ? queues.filter(({ name }) => isSilent(present, name)) : []) {
+    if (exchanges.has(temporaryName(name, 'relay')))
+      await bindRelay(run, name, unbound.get(name) ?? [], bound, exchanges);
   }
   if (!bindings.every(hasSource)) await run.save({ bindings: bindings.filter(hasSource) });
   const relays = queues

@@ -16,6 +16,9 @@ const [longShovels, shortShovels] = [4, 64];
 const sharedBytes = longShovels * bytesInFlight;
 const leastBytes = sharedBytes / shortShovels;
 
+/** A counted shovel never ends if one of its messages expires. */
+const countedMs = 4000;
+
 /** The running shovels of one move of many queues. */
 export class ShovelPool {
   /** The bytes that each running shovel may hold, by its name. */
@@ -25,6 +28,8 @@ export class ShovelPool {
   /** The exchanges whose bindings were read back, and that no shovel has used since. */
   #open: Set<string> | undefined;
   #most = shortShovels;
+  /** The numbers of messages after which the shovels that start now delete themselves. */
+  #countOf: ((move: Move) => number) | undefined;
 
   constructor(
     readonly run: MigrationRun,
@@ -58,6 +63,21 @@ export class ShovelPool {
       this.#most = longShovels;
       this.run.warn(`only ${longShovels} queues move at a time, because the broker refused a shovel: ${error.message}`);
     }
+  }
+
+  /** Like `fill`, with shovels that end by themselves after `lengthOf` messages. Waits a few seconds for that. */
+  async moveCounted(moves: readonly Move[], lengthOf: (move: Move) => number): Promise<void> {
+    const { clock, signal } = this.run.engine;
+    this.#countOf = lengthOf;
+    await this.fill(moves, lengthOf).finally(() => {
+      this.#countOf = undefined;
+    });
+    for (const end = clock.now() + countedMs; this.#running.size > 0 && clock.now() < end; ) {
+      await clock.sleep(50, signal);
+      const left = new Set(await listShovels(this.run, this.route));
+      for (const name of this.#running.keys()) if (!left.has(name)) this.#running.delete(name);
+    }
+    this.run.lists.forget();
   }
 
   async startAll(moves: readonly Move[]): Promise<void> {
@@ -98,7 +118,8 @@ export class ShovelPool {
       const exchange = exchangeOf(move);
       this.#open?.delete(exchange);
       this.#doubtful.add(move);
-      await putShovel(run.api, { ...route, name, source, exchange, prefetch: prefetchFor(meanSize(move), bytes) });
+      const shovel = { ...route, name, source, exchange, prefetch: prefetchFor(meanSize(move), bytes) };
+      await putShovel(run.api, this.#countOf ? { ...shovel, count: this.#countOf(move) } : shovel);
       this.#running.set(name, bytes);
       this.#doubtful.delete(move);
     });
@@ -147,9 +168,7 @@ async function changeShovels<T>(
 
 /** Deletes the migration's shovels and their exchanges, except the `wanted` ones. Returns the names of those that remain. */
 export async function stopShovels(run: MigrationRun, route: Route, wanted = new Set<string>()): Promise<Set<string>> {
-  const names = (await listParameters(run.api))
-    .filter((parameter) => parameter.component === 'shovel' && parameter.vhost === route.from && isTemporary(parameter))
-    .map(({ name = '' }) => name);
+  const names = await listShovels(run, route);
   const unwanted = names.filter((name) => !wanted.has(name));
   await changeShovels(run, 'stopping shovels', unwanted, async (name) => {
     await deleteShovel(run, route, name);
@@ -157,6 +176,11 @@ export async function stopShovels(run: MigrationRun, route: Route, wanted = new 
   });
   return new Set(names.filter((name) => wanted.has(name)));
 }
+
+const listShovels = async ({ api }: MigrationRun, { from }: Route): Promise<readonly string[]> =>
+  (await listParameters(api))
+    .filter((parameter) => parameter.component === 'shovel' && parameter.vhost === from && isTemporary(parameter))
+    .map(({ name = '' }) => name);
 
 const deleteShovel = ({ api }: MigrationRun, { from }: Route, name: string): Promise<boolean> =>
   isFound(deleteParameter(api, { component: 'shovel', vhost: from, name }));

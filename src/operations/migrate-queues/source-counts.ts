@@ -23,10 +23,15 @@ export class SourceCounts {
     return messagesIn(this.#queues, name);
   }
 
+  isQuorum(name: string): boolean {
+    return this.#quorum.has(name);
+  }
+
   /** Counts at least the `moving` queues again, and all if none is moving. Waits for a queue that does not answer. */
   async refresh(moving: readonly string[]): Promise<void> {
     const { run, vhost, names } = this;
-    if (moving.length > 0) {
+    if (moving.length > 0) run.lists.forget();
+    if (moving.length > 0 && run.directCounts?.way === undefined) {
       const answers = (await this.#ask(moving)).filter(({ messages }) => typeof messages === 'number');
       const counted = new Map(answers.map((queue) => [queue.name ?? '', queue]));
       for (const [name, queue] of counted) this.#queues.set(name, queue);

@@ -2,9 +2,9 @@ import { setTimeout } from 'node:timers/promises';
 import type { MemoryGuard } from '../../amqp/memory-guard.js';
 import { QueueReader } from '../../amqp/read-queue.js';
 import type { AmqpSession, Delivery } from '../../amqp/session.js';
-import type { Queue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
+import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
 import { hasFeature } from '../../versions/capabilities.js';
 
@@ -135,8 +135,6 @@ export class HeldMessages {
     this.#batches = this.#batches.filter(({ size }) => size > 0);
   }
 }
-
-export const hasSingleConsumer = (queue: Queue): boolean => queue.arguments?.['x-single-active-consumer'] === true;
 
 /** Opens a connection that the caller closes. Throws like `openAmqp`. */
 export async function connect(cluster: Cluster, vhost: string, signal?: AbortSignal): Promise<AmqpSession> {

@@ -7,6 +7,7 @@ import { exactPatterns } from '../../queues/quorum/policies.js';
 import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import { isLowLimit } from '../../queues/rules/delivery-limit.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
+import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -21,7 +22,6 @@ import {
   riskOfLoss,
 } from './checks.js';
 import { countOrigins, type Group } from './count-origins.js';
-import { hasSingleConsumer } from './held-messages.js';
 import { readLock } from './lock.js';
 import { moveOptionsOf } from './move-run.js';
 import { readOriginFacts } from './origins.js';

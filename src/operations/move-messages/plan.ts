@@ -12,6 +12,7 @@ import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { isLowLimit } from '../../queues/rules/delivery-limit.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn } from '../../queues/rules/room.js';
+import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
@@ -33,7 +34,6 @@ import {
   type Planned,
   riskOfLoss,
 } from './checks.js';
-import { hasSingleConsumer } from './held-messages.js';
 import { moveOptionsOf } from './move-run.js';
 import type { MoveOptions } from './options.js';
 import { planOrigins } from './origin-plan.js';

@@ -10,6 +10,7 @@ import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { type QueueFacts, type QueuesByName, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { hasLimit } from '../../queues/rules/room.js';
 import { isServing } from '../../queues/shards.js';
+import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { isOfMajority } from '../../runs/nodes/majority-side.js';
 import { commandInCluster } from '../../text/advice.js';
@@ -272,8 +273,7 @@ export class Transfer {
 }
 
 /** A quorum queue with a single active consumer refuses every fetch. */
-const canFetch = ({ type, definition }: QueueFacts): boolean =>
-  type === 'quorum' && definition.arguments?.['x-single-active-consumer'] !== true;
+const canFetch = ({ type, definition }: QueueFacts): boolean => type === 'quorum' && !hasSingleConsumer(definition);
 
 /** What could vanish goes first. Delayed messages go last, because their delay starts again. */
 function urgency({ type, expires, messageTtl, deadLetters }: QueueFacts): number {

@@ -1,5 +1,4 @@
 import { printJson } from '../../api/json.js';
-import type { Queue } from '../../api/queues.js';
 import { commandToType } from '../../text/advice.js';
 import { isOneEditApart } from '../../text/nearest.js';
 import type { Settings } from '../quorum/settings.js';
@@ -45,10 +44,3 @@ export function refusedArgument(cause: string) {
   if (key !== 'x-queue-type') return { vhost, queue, key, value: received };
   return /stream/.test(`${received} ${current}`) ? undefined : { vhost, queue, key, value: received ?? 'classic' };
 }
-
-type Declared = Pick<Queue, 'type' | 'arguments'>;
-
-export const hasSingleConsumer = (queue: Declared): boolean => queue.arguments?.['x-single-active-consumer'] === true;
-
-/** A quorum queue with a single active consumer refuses every fetch, even while it is empty. */
-export const refusesFetch = (queue: Declared): boolean => queue.type === 'quorum' && hasSingleConsumer(queue);

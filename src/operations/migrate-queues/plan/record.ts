@@ -47,6 +47,8 @@ export interface Migration extends AccessRecord {
   readonly ringsChanged?: boolean;
   /** Messages in each source queue once the clients were out; in place, in the order of `queues`. */
   readonly counted?: readonly number[] | undefined;
+  /** The run has asked its quorum queues for their counts, so it may be ahead of the statistics. */
+  readonly outrunsStatistics?: true;
   /** Messages held for each of `queues` since `move-out`. */
   readonly held?: readonly number[] | undefined;
   /** An earlier attempt has let the clients in again, and may have left messages held. */

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { type ManagementApi, path } from '../../../api/management-api.js';
+import { bulkRequests, type ManagementApi, path } from '../../../api/management-api.js';
 import { publish } from '../../../api/messages.js';
 import { putParameter } from '../../../api/parameters.js';
 import { deleteQueue } from '../../../api/queues.js';
@@ -54,10 +54,12 @@ export interface Work {
   readonly connections: number;
   /** Twice in place, once into a new virtual host. */
   readonly hops: number;
+  /** All queues are deleted, then declared, then bound, without relays and with many requests at a time. */
+  readonly inPhases?: boolean;
 }
 
 /** Predicts the seconds to close the connections, convert the queues and move their messages. */
-export function predictSeconds({ queues, bindings, connections, hops }: Work, speed: Speed): number {
+export function predictSeconds({ queues, bindings, connections, hops, inPhases }: Work, speed: Speed): number {
   if (queues.length === 0) return 0;
   const { secondsPerQueue, roundTripSeconds } = speed;
   const request = roundTripSeconds / requestsAtOnce;
@@ -68,8 +70,12 @@ export function predictSeconds({ queues, bindings, connections, hops }: Work, sp
     filled * shovel +
     knownPart(queues, 'messages') / speed.messagesPerSecond +
     knownPart(queues, 'bytes') / speed.bytesPerSecond;
-  const replacing = queues.length * (secondsPerQueue + 3 * request) + filled * 2 * request;
-  const smallChanges = (2 * bindings + connections) * Math.max(secondsPerQueue / 10, request);
+  const bulkRequest = roundTripSeconds / bulkRequests;
+  const small = (seconds: number) => Math.max(secondsPerQueue / 10, seconds);
+  const replacing = inPhases
+    ? queues.length * (secondsPerQueue / 2 + 2 * bulkRequest) + bindings * small(bulkRequest)
+    : queues.length * (secondsPerQueue + 3 * request) + 2 * bindings * small(request);
+  const smallChanges = filled * 2 * request + connections * small(request);
   return replacing + smallChanges + hops * (move + roundTripsPerHop * roundTripSeconds + secondsPerHopAtLeast);
 }
 

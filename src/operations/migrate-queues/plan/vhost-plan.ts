@@ -1,5 +1,6 @@
 import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
+import { requestsAtOnce } from '../../../async/side-by-side.js';
 import { flagsOf } from '../../../cluster/runs/command-line.js';
 import { queueTypeFor, splitQueueTypes } from '../../../cluster/runs/run-options.js';
 import { isDeclarable } from '../../../definitions/own-objects.js';
@@ -188,14 +189,20 @@ function deliveryLimitToSet({ 'delivery-limit': chosen }: Selection, version: st
   return hasFeature(version, 'meets_default_delivery_limit') ? highDeliveryLimit : undefined;
 }
 
-/** Predicts how long a run in place keeps clients out. It waits for the counts of quorum queues: old, holding and new. */
+/**
+ * Predicts how long a run in place keeps clients out. Unless it can ask its quorum queues for their counts (`isDirect`),
+ * it waits for their statistics: those of the old, the holding and the new queues.
+ */
 export function outageSeconds(
   vhost: VhostSurvey,
   queues: readonly PlannedQueue[],
   speed: Speed,
-  hasAmqp = false,
+  { hasAmqp = false, isDirect = false } = {},
 ): number {
-  const work = { queues, bindings: bindingsOf(vhost, queues).length, connections: vhost.connections.length, hops: 2 };
+  const inPhases = queues.length > requestsAtOnce && queues.every((queue) => typesOf(queue).from !== 'quorum');
+  const bindings = bindingsOf(vhost, queues).length;
+  const work = { queues, bindings, connections: vhost.connections.length, hops: 2, inPhases };
+  if (isDirect) return predictSeconds(work, speed) + directCountsPerRun * (0.05 + 3 * speed.roundTripSeconds);
   const counts = (side: 'from' | 'to') =>
     queues.some((queue) => typesOf(queue)[side] === 'quorum' && (side === 'from' || queue.messages !== 0))
       ? countingSeconds
@@ -234,6 +241,8 @@ export const convertedQueues = ({ queues }: Pick<VhostPlan, 'queues'>): readonly
 
 /** The last comparison waits until the quorum queues have published their counts. */
 const countingSeconds = 5;
+
+const directCountsPerRun = 12;
 /** An allowance for the properties and the log entry of a message; the broker counts only bodies. */
 export const bytesPerEntry = 512;
 /** The default of raft.wal_max_size_bytes. The log holds a second copy until it is flushed. */
