@@ -71,6 +71,7 @@ export const sweepFiles = [
   'hosts/message-leases.test.ts',
   'hosts/migrate-queues-mirrored.test.ts',
   'hosts/migrate-queues-scale.test.ts',
+  'hosts/migration/',
   'hosts/mirrors-without-statistics.test.ts',
   'hosts/move-vhost/endings.test.ts',
   'hosts/move-vhost-guards.test.ts',

@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
@@ -32,6 +33,7 @@ export class Scene {
   readonly ask: AsAdministrator;
   readonly #password = randomBytes(8).toString('hex');
   readonly #operators: Operator[] = [];
+  #hasSsh = false;
   #child: ChildProcess | undefined;
   #afterWrite: AfterWrite | undefined;
 
@@ -90,6 +92,16 @@ export class Scene {
     return this;
   }
 
+  /** Gives the first machine SSH, or else the node's own HTTP port, beside which rabbitctl uses AMQP. That bypasses `afterWrite`. */
+  reach(way: 'tool' | 'amqp'): void {
+    const operator = new Operator(this.lab, { hosts: this.lab.hosts });
+    const proxy = `127.0.0.1:${(this.#proxy.address() as AddressInfo).port}`;
+    const config = readFileSync(operator.configFile, 'utf8');
+    if (way === 'tool') writeFileSync(operator.configFile, config.replace(`${this.host.address}:15672`, proxy));
+    this.#operators.splice(0, 1, operator)[0]?.leave();
+    this.#hasSsh = way === 'tool';
+  }
+
   /** Asks the HTTP API; the segment `V` stands for the virtual host. */
   in<T = unknown>(method: string, path: string, body?: unknown, vhost = this.vhost): Promise<T> {
     return this.ask(method, path.replace(/\bV\b/, encodeURIComponent(vhost)), body) as Promise<T>;
@@ -98,9 +110,14 @@ export class Scene {
   /** Runs an action of `command`. `elsewhere` uses the other machine and administrator. A kill gives code 137. */
   async migrate(
     argv: readonly string[],
-    { afterWrite, elsewhere = false }: { afterWrite?: AfterWrite | undefined; elsewhere?: boolean } = {},
+    {
+      afterWrite,
+      elsewhere = false,
+      build,
+    }: { afterWrite?: AfterWrite | undefined; elsewhere?: boolean; build?: string } = {},
   ) {
-    const child = (this.#operators[Number(elsewhere)] as Operator).start(this.command, ...argv, '--api-only', '--yes');
+    const options = this.#hasSsh && !elsewhere ? ['--yes'] : ['--api-only', '--yes'];
+    const child = (this.#operators[Number(elsewhere)] as Operator).startBuild(build, this.command, ...argv, ...options);
     [this.#child, this.#afterWrite] = [child, afterWrite];
     const [stdout, stderr, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     return { code: (code ?? 137) as number, stdout, output: stdout + stderr };

@@ -40,7 +40,7 @@ export const changeQuorum: Operation = {
       partition: ['third pause_minority', 'third 4.3 abort'],
       cut: 'asked 4.2',
     },
-    'move-in/midway': { kill: 'asked 4.3', partition: 'asked 4.2' },
+    'move-in/midway': { kill: 'asked 4.3', partition: 'asked 4.2', alarm: 'leader 4.2' },
     'clean-up': { kill: 'leader ignore', partition: 'third 4.2' },
   },
   others: { 'lock-out': {}, 'move-out': { alarm: 'third 4.2 abort' }, 'replace/declaration': {}, 'let-in': {} },
@@ -59,12 +59,12 @@ export const changeClassic: Operation = {
 export const migrateInPlace: Operation = {
   over: 'http',
   risky: {
-    'move-out/midway': { kill: 'asked ignore', partition: 'leader pause_minority' },
+    'move-out/midway': { kill: 'asked ignore', partition: 'leader pause_minority', alarm: 'third ignore' },
     replace: { kill: 'third 4.2', partition: ['third autoheal', 'asked ignore'] },
     'move-in/midway': { kill: 'asked autoheal', partition: 'third ignore' },
     'clean-up': { kill: 'leader pause_minority', partition: 'third autoheal' },
   },
-  others: { 'lock-out': {}, 'replace/deletion': {}, 'replace/declaration': {}, 'let-in': {} },
+  others: { 'lock-out': {}, 'replace/deletion': { alarm: 'asked 4.2' }, 'replace/declaration': {}, 'let-in': {} },
   prepare: (scene) => scene.fillOrders('classic').then(() => `migrate-queues run -p ${scene.vhost}`),
   isMidway: hasShovel,
   isUntouched: async (scene) => (await scene.queue('orders'))?.type === 'classic',
