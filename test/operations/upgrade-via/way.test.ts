@@ -137,7 +137,7 @@ describe('the plan', () => {
     const scene = openMirrored();
     scene.world.policies.set('lost', { pattern: '.*', priority: -1, definition: { 'alternate-exchange': 'lost' } });
     const { code, printed } = await scene.use('plan');
-    expect([code, printed]).toEqual([69, expect.stringContaining('changes their routing: lost')]);
+    expect([code, printed]).toEqual([69, expect.stringContaining('may change their routing: lost')]);
   });
 });
 
