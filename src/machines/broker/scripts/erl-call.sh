@@ -11,7 +11,7 @@ for pid in $(pgrep -u "$(id -u)" '^beam'); do
   case $words in *" -home $HOME "*) ;; *) exit 1 ;; esac
   grep -qE 'ERLANG_COOKIE=|CONF_ENV_FILE=|ERL_EPMD_PORT=' "/proc/$pid/environ"
   [ $? = 1 ] || exit 1
-  program=${words#* -bindir } program=${program%% *}/erl_call
+  program=${words%% *}; program=${program%/*}/erl_call
 done
 [ -n "$program" ] || { echo rabbitctl-no-broker >&2; exit 1; }
 ! grep -qs '^[^#]*ERLANG_COOKIE=' /etc/rabbitmq/rabbitmq-env.conf "$3" || exit 1
