@@ -80,6 +80,7 @@ export const sweepFiles = [
   'hosts/moved-messages.test.ts',
   'hosts/newest-release/',
   'hosts/named-cluster.test.ts',
+  'hosts/own-eval/',
   'hosts/plugin-clients.test.ts',
   'hosts/prometheus-alerts.test.ts',
   'hosts/queue-totals.test.ts',
