@@ -125,7 +125,7 @@ function stateLines({ standing, node, state, message, hint }: RunStatus): readon
   if (standing === 'over') return [`  ${runStateLabels.over}`];
   const place = [state, node].filter((word) => word !== undefined).join(' of ');
   const where = place === '' ? '' : `, in ${place}`;
-  const detail = message === undefined || standing === 'at-work' ? '' : `: ${message}`;
+  const detail = message === undefined || standing === 'at-work' ? '' : `: ${message.replaceAll('\n', '\n  ')}`;
   return [
     `  ${runStateLabels[standing]}${where}${detail}`,
     ...(hint ?? '')

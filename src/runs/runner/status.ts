@@ -116,7 +116,9 @@ function summariseRun(
   const heartbeatAge = signed && Math.max(0, (clock.now() - Date.parse(signed.heartbeat)) / 1000);
   const silent = held !== undefined && (isDeadHere(held) || (heartbeatAge ?? 0) * 1000 > heartbeatIntervalMs * 3);
   const lastEnd = claim !== 'gone' && ended?.event === 'ended' && held?.paused !== false ? ended : undefined;
-  const place = held?.state === undefined && last?.event === 'state' ? last : held;
+  // The lock does not announce the wait for applications, so it still has the step before.
+  const isWatching = lastEnd?.reason === 'watch-clients' && last?.state === 'watch-clients';
+  const place = (held?.state === undefined || isWatching) && last !== undefined ? last : held;
   const applications = recorded && recordedApplications(recorded);
   return {
     run: held?.run ?? recorded?.run ?? '',

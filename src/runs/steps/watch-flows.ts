@@ -237,10 +237,10 @@ export async function watchFlows(
   if (unaccepted.length === 0) return;
   throw new Paused('watch-clients', `${problem}:\n${silentText(unaccepted, flows)}`, {
     hint: lines(
+      `Check these applications, restart them if they hang, then resume. To look for the cause on the nodes: ${commandToType('doctor')}`,
       unaccepted.some(({ lastAt }) => lastAt <= (open?.beganAt ?? 0) + lagOf(stored.interval)) &&
         seen.failure === undefined &&
         'If an application stopped on purpose at about that time, accept its silence.',
-      `Check these applications, restart them if they hang, then resume. To look for the cause on the nodes: ${commandToType('doctor')}`,
     ),
     accept: {
       override: 'silent-clients',

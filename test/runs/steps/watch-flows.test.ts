@@ -111,6 +111,7 @@ it('the removal of a node pauses too', async () => {
 it('a pause names the start of the step and the last message', async () => {
   const scene = open();
   await scene.use('run', { meanwhile: { drain: scene.silence(both) } });
+  expect((await scene.use('status')).printed).toContain('paused, in watch-clients: messages');
   expect(ended(scene)?.message).toMatch(
     /which began at [\d:]{8}, do not flow again:\n.*the last was at about [\d:]{8}/,
   );
