@@ -8,7 +8,7 @@ import { asUnknown } from '../../errors.js';
 import { amqpShowsAll, type Counts, countByTool, countOverAmqp } from '../../queues/rules/quick-counts.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { awaitQuorumCounts, readPolicies } from './counts.js';
-import { isSilent, type MigrationRun, type QueuesByName } from './migration-run.js';
+import { isSilent, type MigrationRun, type QueuesByName, quorumCountSeconds } from './migration-run.js';
 import { isTemporary, temporaryName } from './plan/record.js';
 import { isKept, isLeased, typesOf } from './plan/targets.js';
 import type { PlannedQueue } from './plan/vhost-plan.js';
@@ -60,8 +60,8 @@ export async function willCountDirectly(
   return (await counts.catch(asUnknown)) !== undefined;
 }
 
-/** A node tool that has to start an Erlang VM takes longer than this. */
-const quickToolMs = 300;
+/** A count over AMQP takes less than this. */
+const quickToolMs = 100;
 
 /** Finds the ways before the lock-out, the quickest first. `run.expiries` tells whether the node tool answers. */
 export async function prepareDirectCounts(run: MigrationRun): Promise<DirectCounts | undefined> {
@@ -124,6 +124,8 @@ export class DirectCounts {
 
   /** Afterwards the statistics include all that the run has done. */
   giveUp(): Promise<void> {
+    const message = `a quorum queue could not be counted directly, so the run waits ${quorumCountSeconds} s for the management statistics`;
+    if (this.way !== undefined) this.run.engine.emit({ event: 'note', message });
     this.way = undefined;
     this.#caughtUp ??= awaitQuorumCounts(this.run);
     return this.#caughtUp;

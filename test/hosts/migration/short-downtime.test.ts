@@ -5,7 +5,7 @@ import { withOwnLab } from '../../lab/with-own-lab.js';
 import { describeProofs } from './empty-proofs.js';
 import { bodies, enablePlugins, numbers, Scene } from './scene.js';
 
-const waitsForStatistics = /management statistics have no current counts/;
+const waitsForStatistics = /management statistics have no current counts|could not be counted directly/;
 
 for (const [suite, prefix] of [
   ['3.13', 'ea'],
@@ -37,7 +37,7 @@ function describeRuns(lab: () => Lab, suite: string): void {
 
   test.for([
     ['tool', {}],
-    ['tool', { 'x-delivery-limit': 0, 'x-single-active-consumer': true }],
+    ['tool', { 'x-delivery-limit': 3, 'x-single-active-consumer': true }],
     ...(suite === 'forky' ? [] : [['amqp', {}] as const]),
   ] as const)('changes a quorum queue without the statistics: %s, %j', async ([way, args]) => {
     const { code, output } = await scene.migrate(await change(way, args));
