@@ -158,7 +158,10 @@ async function planRebuild(
     majority: () =>
       toVerdicts(
         'majority',
-        rebuildBlockers(queues, member.name, isAll),
+        [
+          ...rebuildBlockers(queues, member.name, isAll),
+          ...(members.length === 0 && leftOver.length > 0 ? [withoutPeer(member.name)] : []),
+        ],
         'every queue has a majority without this node',
       ),
   });
@@ -172,6 +175,13 @@ async function planRebuild(
   const replicas = [...queues.map(queueKey), ...[...coordinator, ...leftOver].map(replicaKey)];
   return withBaseline({ verdicts, plan: { ...plan, details, replicas } }, baseline);
 }
+
+const withoutPeer = (node: string): RunFinding => ({
+  level: 'blocker',
+  node,
+  problem: 'is the only member, and repair-node keeps its lock on another one',
+  advice: `A restart also ends the replicas of deleted queues: ${commandToType('restart-node', [node])}`,
+});
 
 /**
  * Selects the queues that had a replica on the node. The cluster does not record that for a forgotten node, but it has

@@ -46,8 +46,14 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
   test('a replica whose queue was deleted during a partition', async () => {
     await declare('orders', 'quorum');
     await host(2).partitionFrom([host(0), host(1)]);
-    await run('-n', host(0).node, 'delete_queue', '-p', 'shop', 'orders');
-    await lab().heal();
+    try {
+      // The deletion would wait until the nodes notice the partition.
+      await Promise.all([0, 1].map((index) => evaluate(index, `erlang:disconnect_node('${host(2).node}').`)));
+      await evaluate(2, '[erlang:disconnect_node(Node) || Node <- nodes()].');
+      await ask('DELETE', 'queues/shop/orders');
+    } finally {
+      await lab().heal();
+    }
     await follow(`repair-node ${host(2).node}`, health(), { confirm, seconds: 120 });
     await expectGone('orders', health());
     await declare('orders', 'quorum');
@@ -94,6 +100,14 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     await evaluate(0, `${lookUp('mail')}, ${supervisor}, ${top}, supervisor:terminate_child(Top, Own).`);
     await follow('start-node', health(), { before: () => follow('stop-node', health(), { confirm }) });
     await expectGone('mail in shop', health());
+  });
+
+  test('a replica of a stream whose files are damaged', async () => {
+    const damage = 'for file in /var/lib/rabbitmq/mnesia/*/stream/shop_kept*/*; do rm "$file" && mkdir "$file"; done';
+    await host(1).run(['sh', '-c', `${damage}; chown -R rabbitmq /var/lib/rabbitmq/mnesia/*/stream`]);
+    await evaluate(1, '[exit(Pid, kill) || {_, Pid, _, _} <- supervisor:which_children(osiris_server_sup)].');
+    await follow(['delete_replica', 'add_replica'], health(), { seconds: 30 });
+    await expectGone('kept-stream', health());
   });
 
   test('a node that has joined again with its old stream coordinator', async () => {

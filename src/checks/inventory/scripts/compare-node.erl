@@ -30,7 +30,7 @@ OnFormerMembers = fun(Queues, Members) ->
 end,
 %% A replica that has started without its files counts as online. An idle leader never contacts it, so it stays empty.
 IsEmpty = fun(Group) ->
-  case catch ra:key_metrics({Group, Me}) of #{term := 0, last_index := 0} -> Leaders(Group) =/= []; _ -> false end
+  case catch ra:key_metrics({Group, Me}) of #{term := 0, last_index := 0} -> RaftState(Group) =/= recover andalso Leaders(Group) =/= []; _ -> false end
 end,
 DeadReplicas = fun(Quorum) ->
   [{dead, amqqueue:get_name(Q), Folder(Group)} || {Group, Q} <- maps:to_list(Quorum),
