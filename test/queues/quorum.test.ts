@@ -136,6 +136,14 @@ it('excludes existing quorum queues from a copy, or reports that later queues la
   expect(beside(3000)).toMatchObject({ copies: [{ pattern: '^(?:orders)$' }], notInherited: [{ name: 'ha' }] });
 });
 
+it('does not copy a pattern that the newest versions refuse as too long', () => {
+  const long = { ...ha, pattern: `^orders|${'x'.repeat(1024)}` };
+  expect(convert('3.13.7', [{ name: 'orders' }], [long])).toMatchObject({
+    copies: [{ pattern: '^(?:orders)$' }],
+    notInherited: [{ name: 'ha' }],
+  });
+});
+
 it.each([
   ['^qq', 'ha-quorum', 0],
   ['qq', undefined, 1],

@@ -34,6 +34,7 @@ export async function findUnconfirmedPublishers(api: ManagementApi): Promise<rea
 
 function clientName({ user, vhost, connection_details: connection }: Channel): string {
   // The broker has these words for a client inside a node, such as a shovel.
+  if (user === 'none') return visible(`a shovel or federation link in ${vhost}`);
   const host = connection?.peer_host?.replace(/^(undefined|unknown)$/, '');
   return visible(`user ${user}${host ? ` from ${host}` : ''} in ${vhost}`);
 }

@@ -141,7 +141,7 @@ export function patternWithout(
   version: string,
 ): string | undefined {
   const captured = queues.filter((queue) => wouldCapture(copy, queue, policies, version));
-  if (captured.length === 0) return copy.pattern;
+  if (captured.length === 0) return Buffer.byteLength(copy.pattern) <= maxPatternBytes ? copy.pattern : undefined;
   const names = captured.map(({ name }) => name);
   // The user's policies for quorum queues keep their later queues too. Only a prefix tells those from the others.
   const reserved = [...new Set(captured.flatMap((queue) => candidatesFor(policies, queue, version).slice(0, 1)))]

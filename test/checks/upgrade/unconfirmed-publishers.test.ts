@@ -30,6 +30,7 @@ it('names each steady publisher that has neither confirms nor transactions, once
     channel('logs'),
     channel('shared'),
     channel('shared', { confirm: true, connection_details: { peer_host: '10.0.0.8' } }),
+    channel('none', { connection_details: { peer_host: 'undefined' } }),
     channel('confirming', { confirm: true }),
     channel('transactional', { transactional: true }),
     channel('finished', { message_stats: stats((step) => 10 * Math.min(step, 4)) }),
@@ -38,6 +39,7 @@ it('names each steady publisher that has neither confirms nor transactions, once
   expect(found.flatMap(({ objects = [] }) => objects.map(({ name }) => name))).toEqual([
     'user logs from 10.0.0.7 in shop',
     'user shared from 10.0.0.7 in shop',
+    'a shovel or federation link in shop',
   ]);
 });
 
