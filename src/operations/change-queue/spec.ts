@@ -16,6 +16,7 @@ export const changeQueueSpec: OperationSpec<ChangePlan, ChangeFlags> = {
   overrides: {
     'message-loss': 'continue even if a new limit or TTL drops messages, or messages expire while they move',
     ...allowing('small-disk', 'refused-clients', 'silent-clients', 'moved-keys', 'shortfall', 'lost-changes'),
+    ...allowing('oversized-messages'),
     'low-capacity': 'continue even if the messages may not fit into memory',
   },
   lock: clusterLock,

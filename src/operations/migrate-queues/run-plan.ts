@@ -18,6 +18,7 @@ import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
 import { entersWithoutConnection } from '../../runs/vhosts/link-uris.js';
+import { oversizedFindings } from '../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
@@ -27,6 +28,7 @@ import { clusterVerdicts } from './plan/cluster-checks.js';
 import { planMigration } from './plan/migration-plan.js';
 import { bufferPolicyFindings } from './plan/operator-policies.js';
 import { directionOf, type Migration, readMigrations } from './plan/record.js';
+import { endRecordFindings } from './plan/record-size.js';
 import { messagesText, speedText, vhostLines } from './plan/report.js';
 import { referenceSpeed, totalOf } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
@@ -201,11 +203,18 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
   const strangers = permissions.filter(({ user }) => !admitted.has(user)).map(({ user = '' }) => ({ name: user }));
   const exchanges = await collectItems(exchangeItems(api, from, ['name', 'type']));
   const moved = queues.filter(isMovable).map(({ name = '' }) => name);
+  const backlogs = queues
+    .filter(isMovable)
+    .map((queue) => ({ ...queue, bytes: typeof queue.message_bytes === 'number' ? queue.message_bytes : null }));
   const clients = await connectedClientLines(cluster, from);
   const verdicts: readonly Verdict[] = [
     ...clusterVerdicts(survey, plans, { into: to, 'skip-federation': migration.skipsFederation }).map(
       allowedBy(overrides),
     ),
+    ...toVerdicts('message-size', oversizedFindings(survey.version, survey.settings, backlogs), '').map(
+      allowedBy(overrides),
+    ),
+    ...toVerdicts('limits', endRecordFindings(survey.version, migration, backlogs), ''),
     { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', problem: clients.join('\n') },
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
     ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),

@@ -20,6 +20,7 @@ export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> 
       'refused-clients',
       'silent-clients',
       'moved-keys',
+      'oversized-messages',
       'shortfall',
       'lost-changes',
     ),

@@ -17,6 +17,7 @@ import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
+import { allowedBy } from '../../runs/vhosts/findings.js';
 import { oversizedFindings } from '../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
@@ -120,7 +121,9 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
       ...toVerdicts('delivery-limit', isExposed ? await checkShovelNode(cluster, vhost, source, target) : [], ''),
       ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
       ...toVerdicts('permissions', await checkShovelUser(cluster, rabbitmq), ''),
-      ...toVerdicts('message-size', messages > 0 ? await checkMessageSize(cluster, nodes, source) : [], ''),
+      ...toVerdicts('message-size', messages > 0 ? await checkMessageSize(cluster, nodes, source) : [], '').map(
+        allowedBy(options.overrides),
+      ),
       ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
       ...toVerdicts('protocols', messages > 0 ? await checkAmqp10Clients(cluster, vhost) : [], ''),
     ],
@@ -165,7 +168,9 @@ async function checkMessageSize(
   const { rabbitmq } = await cluster.version();
   if (!hasFeature(rabbitmq, 'shovels_drop_oversized_messages')) return [];
   const settings = nodes === undefined ? [] : await readSettings(cluster, nodes);
-  const backlog = { name: source.name, messages: source.counts?.messages, bytes: bytesIn(source) };
+  // The bytes come from the statistics, which may still count messages that have left.
+  const messages = Math.max(source.counts?.messages ?? 0, source.sample?.messages ?? 0);
+  const backlog = { name: source.name, messages, bytes: bytesIn(source) };
   return oversizedFindings(rabbitmq, settings, [backlog]);
 }
 

@@ -12,7 +12,7 @@ export const moveMessagesSpec: OperationSpec<MovePlan, MoveFlags> = {
   states: ['move', 'clean-up', 'release'],
   overrides: {
     'message-loss': 'continue even if a limit may drop messages, or AMQP 1.0 properties would be lost',
-    ...allowing('lost-changes'),
+    ...allowing('oversized-messages', 'lost-changes'),
   },
   lock: lockOfOpenMove(),
   nodes: async (cluster, options) => ({

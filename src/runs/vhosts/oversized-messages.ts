@@ -1,12 +1,12 @@
 import { joinNames } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { commandToType } from '../../text/advice.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { sizeText } from './node-room.js';
 
 interface Backlog {
-  readonly name: string;
-  readonly messages: number | null | undefined;
+  readonly name?: string;
+  readonly messages?: number | null | undefined;
   readonly bytes: number | null | undefined;
 }
 
@@ -14,8 +14,9 @@ interface Backlog {
 const [defaultLimit, formerLimit] = [16 * 2 ** 20, 128 * 2 ** 20];
 
 /**
- * Finds the queues from which a shovel may drop a message that was stored under a higher max_message_size. The broker
- * shows only the bytes of a whole queue, so such a message is certain only if the mean size exceeds the limit.
+ * Blocks the queues from which a shovel may drop a message that was stored under a higher max_message_size. The broker
+ * shows only the bytes of a whole queue, so such a message is certain only if the mean size exceeds the limit. The
+ * override is the operator's word that no such message exists, so it does not cover that case.
  */
 export function oversizedFindings(
   version: string,
@@ -23,26 +24,38 @@ export function oversizedFindings(
   queues: readonly Backlog[],
 ): readonly RunFinding[] {
   if (!hasFeature(version, 'shovels_drop_oversized_messages')) return [];
-  const limits = settings.map(({ maxMessageBytes = defaultLimit }) => maxMessageBytes);
-  const limit = limits.length === 0 ? defaultLimit : Math.min(...limits);
+  const known = settings.flatMap(({ maxMessageBytes }) => maxMessageBytes ?? []);
+  const isAssumed = (known.length === 0 || known.length < settings.length) && Math.min(...known) > defaultLimit;
+  const limit = isAssumed ? defaultLimit : Math.min(...known);
   const filled = queues.filter(({ messages }) => messages !== 0);
-  const certain = filled.filter(({ messages, bytes }) => (bytes ?? 0) / (messages ?? Number.POSITIVE_INFINITY) > limit);
+  const certain = filled.filter(
+    ({ messages, bytes }) => !isAssumed && (bytes ?? 0) / (messages ?? Number.POSITIVE_INFINITY) > limit,
+  );
   const possible = filled.filter(
     (queue) => limit < formerLimit && !certain.includes(queue) && (queue.bytes ?? Number.POSITIVE_INFINITY) > limit,
   );
-  const rule = `a shovel of RabbitMQ ${version} drops each message that is larger than max_message_size (${sizeText(limit)})`;
+  const size = isAssumed ? `${sizeText(limit)} by default; not every node showed its setting` : sizeText(limit);
+  const rule = `the messages move through shovels, and a shovel of RabbitMQ ${version} drops each message that is larger than max_message_size (${size})`;
   const needed = Math.max(formerLimit, ...certain.map(({ bytes }) => Math.min(bytes ?? 0, 4 * formerLimit - 1)));
-  const raise = `write max_message_size = ${needed} to the file 90-max_message_size.conf, and install it: ${commandToType('rolling-restart', [], { put: '90-max_message_size.conf' })}`;
-  const names = (some: readonly Backlog[]) => joinNames(some.map(({ name }) => name));
-  const blocker: RunFinding = {
+  const file = '90-max_message_size.conf';
+  const raise = `Or write max_message_size = ${needed} to the file ${file}, and install it: ${commandToType('rolling-restart', [], { put: file })}`;
+  const names = (some: readonly Backlog[]) =>
+    joinNames(some.map(({ name = '', bytes }) => (typeof bytes === 'number' ? name : `${name} (size unknown)`)));
+  const loss: RunFinding = {
     level: 'blocker',
-    problem: `${rule}, and these queues hold such messages: ${names(certain)}`,
-    advice: `Let consumers take them first. Or ${raise}`,
+    problem: `${rule}. These queues hold such messages: ${names(certain)}`,
+    advice: lines('Let consumers take those messages first.', raise),
   };
-  const warning: RunFinding = {
-    level: 'warning',
-    problem: `${rule}. These queues could hold one from a time when the limit was higher, as in RabbitMQ 3: ${names(possible)}`,
-    advice: `Only if your messages can be that large, ${raise}`,
+  const risk: RunFinding = {
+    level: 'blocker',
+    override: 'oversized-messages',
+    problem: `${rule}. The broker does not show the largest message of a queue, and these queues may hold enough bytes for such a message: ${names(possible)}`,
+    advice: lines(
+      `Such a message can exist only if it was published under a higher limit, as on RabbitMQ 3, whose default is ${sizeText(formerLimit)}.`,
+      'The override is safe if all waiting messages were published under the present limit, or if your applications never send messages that large.',
+      'If you are not sure, let consumers empty these queues first.',
+      !isAssumed && raise,
+    ),
   };
-  return [...(certain.length > 0 ? [blocker] : []), ...(possible.length > 0 ? [warning] : [])];
+  return [...(certain.length > 0 ? [loss] : []), ...(possible.length > 0 ? [risk] : [])];
 }

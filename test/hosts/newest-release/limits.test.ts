@@ -103,7 +103,26 @@ withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nra' }, 'the limits of 4.4.1', (
       .toMatchObject({ message_bytes: 2 ** 21 });
     const { type } = operatorOf(entry);
     for (const line of ['move-messages plan dead --to orders', 'migrate-queues plan'])
-      expect(await type(`-C blue ${line} -p large`, 69)).toContain('these queues hold such messages: dead');
+      expect(await type(`-C blue ${line} -p large`, 69)).toContain('These queues hold such messages: dead');
+    const move = '-C blue move-messages dead --to orders -p large --yes';
+    expect(await type(`${move} --allow-oversized-messages`, 69)).toContain('These queues hold such messages: dead');
+
+    // Small messages whose sum exceeds the limit look like a queue with a large one among them.
+    await broker.use(async (channel) => {
+      await channel.purgeQueue('dead');
+      for (let sent = 0; sent < 3; sent++) channel.sendToQueue('dead', Buffer.alloc(2 ** 19), { persistent: true });
+    });
+    await expect
+      .poll(() => broker.ask('GET', 'queues/V/dead'), { timeout: 30_000 })
+      .toMatchObject({ messages: 3, message_bytes: 3 * 2 ** 19 });
+    for (const line of [
+      `${move} --allow-message-loss`,
+      '-C blue migrate-queues run -p large --yes --allow-message-loss',
+      '-C blue change-queue dead --queue-type quorum -p large --yes',
+    ])
+      expect(await type(line, 69)).toContain('--allow-oversized-messages:');
+    await type(`${move} --allow-oversized-messages`);
+    expect(await countsOf(broker, ['orders'])).toEqual([3]);
   });
 
   test('another machine finishes a migration whose plan and record are packed', { timeout: 600_000 }, async () => {

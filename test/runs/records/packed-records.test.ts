@@ -12,6 +12,7 @@ import {
   readMigrations,
   storeMigration,
 } from '../../../src/operations/migrate-queues/plan/record.js';
+import { endRecordFindings } from '../../../src/operations/migrate-queues/plan/record-size.js';
 import { referenceSpeed } from '../../../src/operations/migrate-queues/plan/speed.js';
 import type { MigrationSurvey } from '../../../src/operations/migrate-queues/plan/survey.js';
 import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.js';
@@ -127,6 +128,10 @@ it.each([
   expect(migrationOf(version, names).blockers).toEqual(
     Array(expected).fill(expect.stringContaining('global parameter')),
   );
+  const { record } = migrationOf(version, ['orders']);
+  const added = (messages: number) => names.map((name) => ({ name, messages }));
+  expect(endRecordFindings(version, record, added(1))).toHaveLength(expected);
+  expect(endRecordFindings(version, record, added(0))).toEqual([]);
   expect(await recordSizeVerdicts(move)).toHaveLength(expected);
   expect(await checkPlanSize(cluster, { details: names } as unknown as Plan)).toHaveLength(expected);
 });

@@ -1,19 +1,50 @@
 import { expect, it } from 'vitest';
+import type { Override } from '../../../src/cluster/runs/run-options.js';
+import { planFromSurvey } from '../../../src/operations/migrate-queues/plan/migration-plan.js';
+import { referenceSpeed } from '../../../src/operations/migrate-queues/plan/speed.js';
+import type { MigrationSurvey } from '../../../src/operations/migrate-queues/plan/survey.js';
 import { oversizedFindings } from '../../../src/runs/vhosts/oversized-messages.js';
 
 const mib = 2 ** 20;
+const [certain, possible] = [[['blocker', undefined]], [['blocker', 'oversized-messages']]];
 
 it.each([
-  ['4.4.0', undefined, 1, 20 * mib, []],
-  ['4.4.1', undefined, 1, 20 * mib, ['blocker']],
-  ['4.4.1', undefined, 1000, 20 * mib, ['warning']],
-  ['4.4.1', undefined, 1000, undefined, ['warning']],
-  ['4.4.1', undefined, null, 20 * mib, ['warning']],
-  ['4.4.1', undefined, 1000, 16 * mib, []],
-  ['4.4.1', undefined, 0, undefined, []],
-  ['4.4.1', 128 * mib, 1000, 500 * mib, []],
-  ['4.4.1', mib, 1, 2 * mib, ['blocker']],
-])('%s with the limit %s, and %s messages of together %s bytes: %j', (version, limit, messages, bytes, levels) => {
-  const found = oversizedFindings(version, [{ maxMessageBytes: limit }], [{ name: 'orders', messages, bytes }]);
-  expect(found.map(({ level }) => level)).toEqual(levels);
+  ['4.4.0', [16], 1, 20, []],
+  ['4.4.1', [16], 1, 20, certain],
+  ['4.4.1', [16], 1000, 20, possible],
+  ['4.4.1', [16], 1000, undefined, possible],
+  ['4.4.1', [16], null, 20, possible],
+  ['4.4.1', [16], 1000, 16, []],
+  ['4.4.1', [16], 0, undefined, []],
+  ['4.4.1', [128], 1000, 500, []],
+  ['4.4.1', [128, 1], 1, 2, certain],
+  ['4.4.1', [undefined, 1], 1, 2, certain],
+  // The limit may have been raised already, so the operator needs a way on.
+  ['4.4.1', [], 1, 20, possible],
+  ['4.4.1', [128, undefined], 1, 20, possible],
+])('%s with limits of %j MiB, and %s messages of together %s MiB: %j', (version, limits, messages, size, expected) => {
+  const settings = limits.map((limit) => ({ maxMessageBytes: limit && limit * mib }));
+  const found = oversizedFindings(version, settings, [{ name: 'orders', messages, bytes: size && size * mib }]);
+  expect(found.map(({ level, override }) => [level, override])).toEqual(expected);
+});
+
+it.each<[Override[], string | undefined, string]>([
+  [[], undefined, 'blocker'],
+  [['message-loss', 'missing-messages'], undefined, 'blocker'],
+  [['oversized-messages'], undefined, 'warning'],
+  [[], 'shop2', 'warning'],
+])('with the overrides %j and --into %s, a migration has a %s', (overrides, into, level) => {
+  const queues = [{ name: 'orders', durable: true, messages: 1000, message_bytes: 20 * mib }];
+  const lists = { policies: [], operatorPolicies: [], permissions: [], connections: [], channels: [], consumers: [] };
+  const survey = {
+    version: '4.4.1',
+    user: 'ops',
+    nodes: [],
+    settings: [{ maxMessageBytes: 16 * mib }],
+    disabledFlags: [],
+    vhostNames: ['shop'],
+    vhosts: [{ name: 'shop', queues, limits: {}, routes: new Map(), ...lists }],
+  } as unknown as MigrationSurvey;
+  const { verdicts } = planFromSurvey(survey, { vhost: 'shop', into }, referenceSpeed, overrides);
+  expect(verdicts.filter(({ check }) => check === 'message-size')).toMatchObject([{ level }]);
 });

@@ -1,10 +1,17 @@
 import { printJson } from '../../../api/json.js';
+import type { Queue } from '../../../api/queues.js';
 import type { RunFinding } from '../../../checks/preflight/verdict.js';
-import { packedBytes, parameterLimitBytes, someCount } from '../../../cluster/runs/packed-records.js';
+import {
+  packedBytes,
+  parameterLimitBytes,
+  parameterLimitText,
+  someCount,
+} from '../../../cluster/runs/packed-records.js';
 import { counted } from '../../../format/prose.js';
 import { advisingSelection, finding } from '../../../runs/vhosts/findings.js';
 import { sizeText } from '../../../runs/vhosts/node-room.js';
 import { hasFeature } from '../../../versions/capabilities.js';
+import type { Migration } from './record.js';
 import type { MigrationSurvey, VhostSurvey } from './survey.js';
 import { bindingsOf, convertedQueues, type VhostPlan } from './vhost-plan.js';
 
@@ -36,6 +43,22 @@ export function recordSizeFindings(
     `the record of a run with ${counted(queues.length, 'queue')} needs ${sizeText(bytes)}, and the broker accepts ${sizeText(limit)} in ${isPacked ? 'a global parameter' : 'a request'}`,
     `Convert the queues in place in ${Math.ceil(bytes / limit)} or more runs with --pattern${isPacked ? '' : ', or raise management.http.max_body_size'}.`,
   ).map(advisingSelection);
+}
+
+/** Since the start of a migration to a new virtual host, queues may have been added, or the cluster upgraded. */
+export function endRecordFindings(
+  version: string,
+  migration: Migration,
+  queues: readonly Queue[],
+): readonly RunFinding[] {
+  if (!hasFeature(version, 'limit_of_global_parameters')) return [];
+  const filled = queues.filter(({ messages }) => messages !== 0);
+  return finding(
+    packedBytes(printJson([migration, filled.map(notesOfFinish)])) > parameterLimitBytes,
+    'blocker',
+    `the run stores the message counts of ${counted(filled.length, 'queue')} in its record, and even compressed that record could exceed ${parameterLimitText}`,
+    'Let consumers empty more of these queues first.',
+  );
 }
 
 /** Stands for `counted`, which `held` mostly repeats, and for the lists of names. Packed, they are no longer a small part of the record. */

@@ -34,10 +34,10 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
         ...expiry(survey, vhost, plan),
         ...windowBlockers(vhost, plan, survey.version),
         ...recordSizeFindings(survey, vhost, plan),
-        ...oversizedFindings(survey.version, survey.settings, [...convertedQueues(plan), ...plan.kept]),
       ],
       'no limit or TTL is in the way',
     ),
+    ...toVerdicts('message-size', messageSizes(survey, plan), ''),
     ...toVerdicts('routing', routeFindings(vhost, plan, survey.version), 'messages keep their routes'),
     ...toVerdicts(
       'access',
@@ -175,6 +175,17 @@ function limits(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly 
       connectionLimitAdvice(vhost),
     ),
   ];
+}
+
+/** With --into, only `finish` starts shovels, and its own plan checks the messages that are left by then. */
+function messageSizes({ version, settings }: MigrationSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const found = oversizedFindings(version, settings, [...convertedQueues(plan), ...plan.kept]);
+  if (plan.into === undefined) return found;
+  return found.map(({ problem }) => ({
+    level: 'warning',
+    problem,
+    advice: 'This will block migrate-queues finish, unless consumers have taken these messages by then.',
+  }));
 }
 
 const asMinor = (found: RunFinding): RunFinding => ({ ...found, minor: true });
