@@ -43,7 +43,10 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
       if (++turn % 5 === 0) for (const name of ['full-classic', 'full-quorum']) void channel.get(name, { noAck: true });
     }, 100);
   });
-  afterAll(() => clearInterval(timer));
+  afterAll(async () => {
+    clearInterval(timer);
+    await shell('rm -f /etc/rabbitmq/conf.d/90-log.conf');
+  });
 
   test('names the queues that refuse publishers, and their limit can be raised', async () => {
     for (const name of ['full-classic', 'full-quorum']) await awaitText(report, `${name} (max-length 50)`);
@@ -83,10 +86,9 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     await link.close().catch((error: Error) => expect(error.message).toMatch(/closed/i));
     await shell(`mkdir -p /etc/rabbitmq/conf.d; echo '${settings}' >/etc/rabbitmq/conf.d/90-log.conf`);
     await shell('systemctl restart rabbitmq-server; sleep 6');
-    await evaluate(
-      '[logger:warning("the gizmo ~b failed:~n\\"~p\\"", [N, enospc]) || N <- [1, 2], timer:sleep(1100) == ok], logger:error("odd").',
-    );
-    await evaluate('logger:warning("the gizmo 3 failed:~n\\"enospc\\"").');
+    // The log leaves out the processes whose output goes to the node tool.
+    const warn = 'logger:warning("the gizmo ~b failed:~n\\"enospc\\"", [N]), timer:sleep(1100)';
+    await evaluate(`group_leader(whereis(init), self()), [begin ${warn} end || N <- [1, 2, 3]].`);
     for (let count = 0; count < 6; count++) {
       await expect(connect({ ...login(), password: 'wrong' })).rejects.toThrow();
     }
