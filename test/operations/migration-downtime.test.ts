@@ -77,6 +77,19 @@ describe('the relay of a queue', () => {
     expect([...(await needingRelays(run))]).toEqual(needing);
   });
 
+  it('behind a queue that has passed its bindings to its relay', async () => {
+    const { run, answers } = lockedOut({});
+    const relay = temporaryName('orders', 'relay');
+    const orders = { name: 'orders', arguments: { 'x-dead-letter-exchange': 'late' } };
+    answers['queues/shop'] = [orders, { name: 'mail' }, sender];
+    answers['exchanges/shop'] = [plain, { ...plain, name: 'late' }];
+    answers['bindings/shop'] = [
+      { source: 'x', destination: relay, destination_type: 'exchange' },
+      { source: 'late', destination: 'mail', destination_type: 'queue' },
+    ];
+    expect([...(await needingRelays(run))]).toEqual(['orders', 'mail']);
+  });
+
   it('gets the bindings of a new queue that went down before it was bound', async () => {
     const { run, answers, writes } = lockedOut({ orders: undefined, mail: 0 }, { deleting: [] });
     const relay = temporaryName('orders', 'relay');

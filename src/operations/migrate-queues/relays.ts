@@ -75,11 +75,12 @@ export async function fedByDeadLetters(run: MigrationRun): Promise<readonly Plan
  */
 export async function needingRelays(run: MigrationRun): Promise<ReadonlySet<string>> {
   const { vhost, queues } = run.record;
-  const [routes, exchanges, present, policyOf] = await Promise.all([
+  const [routes, exchanges, present, policyOf, relayed] = await Promise.all([
     run.routes(),
     collectItems(exchangeItems(run.api, vhost, ['name', 'type', 'auto_delete'])),
     run.queues(),
     readPolicies(run, vhost),
+    relayedQueues(run),
   ]);
   const isPlain = ({ name = '', type = '', auto_delete }: Exchange) =>
     auto_delete === false &&
@@ -93,6 +94,8 @@ export async function needingRelays(run: MigrationRun): Promise<ReadonlySet<stri
       .filter((exchange) => !isPlain(exchange))
       .flatMap(({ name }) => reachedQueues(routes, { exchange: name })),
     ...[...present.values()].filter((queue) => !own.has(queue.name) && !isTemporary(queue)).flatMap(deadLettersOf),
+    // The routes do not lead to these now, but will again before the other queues are replaced.
+    ...relayed.map(({ name }) => name),
     // A quorum queue has passed its bindings to its relay, and one with a lease could expire between two phases.
     ...queues.filter((queue) => typesOf(queue).from === 'quorum' || isLeased(queue)).map(({ name }) => name),
   ]);
