@@ -127,9 +127,9 @@ const title = ({ kind, vhost, name, upstream }: LinkDifference): string =>
 const resource = ({ kind, vhost, name }: Federated): string =>
   `rabbit_misc:r(${erlangText(vhost)}, ${kind}, ${erlangText(name)})`;
 
-/** Setting the same policy again changes nothing. */
+/** Setting the same policy again changes nothing. The stop fails if the object has no links at all. */
 const restart = (one: Federated): string =>
-  `{ok, X} = rabbit_${one.kind === 'queue' ? 'amqqueue' : 'exchange'}:lookup(${resource(one)}), rabbit_federation_${one.kind}:policy_changed(X, X).`;
+  `{ok, X} = rabbit_${one.kind === 'queue' ? 'amqqueue' : 'exchange'}:lookup(${resource(one)}), S = rabbit_federation_${one.kind}_link_sup_sup, catch S:stop_child(X), S:start_child(X).`;
 
 const stop = (one: Federated): string =>
   `S = rabbit_federation_${one.kind}_link_sup_sup, [S:stop_child(X) || {X, _, _, _} <- mirrored_supervisor:which_children(S), element(2, X) =:= ${resource(one)}].`;

@@ -3,7 +3,7 @@ import type { LabHost } from '../../lab/lab-host.js';
 import { until } from '../../lab/until.js';
 import { withLab } from '../../lab/with-lab.js';
 import { asAdministrator } from '../as-administrator.js';
-import { toolSays } from '../states.js';
+import { outputOf, toolSays } from '../states.js';
 import { adviceFollower, health } from './follow.js';
 
 withLab('4.2', 'the advice of health about what is declared and what runs', (lab) => {
@@ -93,6 +93,8 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
   });
 
   test('a classic queue without a process', async () => {
+    // stop-node refuses to stop a node with which a federation link would lose messages.
+    await ask('DELETE', 'policies/shop/far');
     await declare('mail', 'classic', { 'x-queue-master-locator': 'client-local' });
     const supervisor =
       "{dictionary, Keys} = process_info(amqqueue:get_pid(Q), dictionary), [Own | _] = proplists:get_value('$ancestors', Keys)";
@@ -102,9 +104,8 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     await expectGone('mail in shop', health());
   });
 
-  test('a replica of a stream whose files are damaged', async () => {
-    const damage = 'for file in /var/lib/rabbitmq/mnesia/*/stream/shop_kept*/*; do rm "$file" && mkdir "$file"; done';
-    await host(1).run(['sh', '-c', `${damage}; chown -R rabbitmq /var/lib/rabbitmq/mnesia/*/stream`]);
+  test('a replica of a stream whose files are unreadable', async () => {
+    outputOf('chmod', await host(1).run(['sh', '-c', 'chmod 0 /var/lib/rabbitmq/mnesia/*/stream/shop_kept*/*']));
     await evaluate(1, '[exit(Pid, kill) || {_, Pid, _, _} <- supervisor:which_children(osiris_server_sup)].');
     await follow(['delete_replica', 'add_replica'], health(), { seconds: 30 });
     await expectGone('kept-stream', health());
