@@ -127,6 +127,9 @@ export function describeProofs(lab: () => Lab): void {
     onTestFinished(async () => void (await Promise.all([api.close(), session.close()])));
     const quorums = names.filter((name) => queueOf(name).type === 'quorum');
 
+    for (const name of names)
+      await expect.poll(() => session.probe(name)).toMatchObject({ ready: Number(cases[name]?.message === 'leaves') });
+
     const counts = await countByTool(toolOf(host), quorums.map(queueOf));
     const byTool = (name: string) => ({
       count: async () => [{ ...queueOf(name), messages: counts.get(name) }],
