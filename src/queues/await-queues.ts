@@ -44,7 +44,10 @@ export async function awaitQueues(cluster: Cluster, wait: QueueWait): Promise<vo
     const { unmet, lagMs } = await observer.look(signal).catch(asOutage);
     if (unmet.length === 0 && held >= lagMs) return true;
     heldFor = unmet.length === 0 ? (heldFor ?? stopwatch()) : undefined;
-    reasons = unmet.length > 0 ? unmet : [`the counts over HTTP lag, so the condition must hold for ${lagMs / 1000} s`];
+    reasons =
+      unmet.length > 0
+        ? unmet
+        : [`the counts in the management statistics lag, so the condition must hold for ${lagMs / 1000} s`];
     // A note about a lagging count is corrected sooner.
     if (!signal.aborted && (sinceNote === undefined || sinceNote() >= noteEveryMs || (notedHold && !heldFor))) {
       notedHold = heldFor !== undefined;

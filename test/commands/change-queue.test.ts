@@ -131,7 +131,7 @@ it.each([
   [{}, { 'x-max-priority': 5 }, [], false],
 ])('from %j, a policy can replace --set %j --unset %j: %s', async (args, set, unset, can) => {
   const { plan } = await planned({ arguments: args }, set, undefined, unset);
-  expect(plan.details?.join().includes('without an outage')).toBe(can);
+  expect(plan.details?.join().includes('without downtime')).toBe(can);
 });
 
 it('a classic queue loses the arguments of quorum queues, and an earlier release does not see the record', async () => {

@@ -347,7 +347,7 @@ it.each<[boolean, string | undefined, Selection, string | undefined, string]>([
   const text = migrationText(found);
   expect(found.vhosts).toMatchObject([{ setsDefaultQueueType: sets, laterQueueType: later }]);
   expect(text.includes('are classic, and have no replicas')).toBe(later === 'classic');
-  expect(text.includes('for later queues')).toBe(later === 'quorum');
+  expect(text.includes('for queues that are declared afterwards')).toBe(later === 'quorum');
   expect(/Symfony.*Nameko.*MassTransit/s.test(text)).toBe(sets === 'quorum');
   expect(text.includes('FastStream')).toBe(!isOn);
   expect(text.includes('does not become quorum')).toBe('policy' in selection);
@@ -433,7 +433,7 @@ describe('a queue with x-expires', () => {
 
   it.each([[[reply]], [[orders, reply]]])('and a consumer stays classic, and the plan offers the way out', (queues) => {
     expect(offersOf(planned({ queues, consumers }, relaxed()))).toMatch(
-      /^warning: the application of user mesh is down at each stop.*reply in shop.*\["mail=quorum","shop=quorum"\]/s,
+      /^warning: the application of user mesh uses queues with x-expires.*The application is down whenever.*reply in shop.*\["mail=quorum","shop=quorum"\]/s,
     );
   });
 

@@ -54,7 +54,7 @@ withLab('3.13', 'move-vhost from', (older) =>
       const paused = await type(there, 75);
       const saving = /save them: rabbitctl (.*) FILE/.exec(paused)?.[1];
       expect(await type(`${saving} -`)).toContain(`"${vhost}"`);
-      await type(String(/creation was cut off[\s\S]*?you resume: rabbitctl (.*)/.exec(paused)?.[1]));
+      await type(String(/creation was interrupted[\s\S]*?you resume: rabbitctl (.*)/.exec(paused)?.[1]));
       await evaluate('ok = rabbit_vhost:add(V, <<"test">>), rabbit_vhost_sup_sup:stop_and_delete_vhost(V)');
       expect(Object.values((await green.ask('GET', 'vhosts/V')).cluster_state as object)).toEqual(['stopped']);
       await type(`${resume} --yes`);

@@ -40,7 +40,7 @@ it.each([
 it('deletes nothing while the members are unknown', async () => {
   const { run, answers, deletions } = changingQuorum();
   answers.nodes = [];
-  await expect(convertInPlace(run)).rejects.toThrow('does not tell which members run');
+  await expect(convertInPlace(run)).rejects.toThrow('does not show which nodes are running');
   expect(deletions()).toEqual([]);
 });
 
@@ -68,9 +68,13 @@ it('--allow-shortfall accepts only the shortfall that a pause has named', async 
   const { broker, run } = changingQuorum();
   Object.assign(run.engine.plan.options, { overrides: ['shortfall'] });
   Object.assign(broker.queues.get(holding) ?? {}, { messages: 4 });
-  await expect(convertInPlace(run)).rejects.toThrow('fewer messages are held than were counted: orders (5 before');
+  await expect(convertInPlace(run)).rejects.toThrow(
+    'fewer messages are in the holding queues than were counted before the move: orders (5 before',
+  );
   broker.duplicates = -1;
-  await expect(convertInPlace(run)).rejects.toThrow('fewer messages arrived than were held: orders (4 before');
+  await expect(convertInPlace(run)).rejects.toThrow(
+    'fewer messages arrived in the new queues than were in the holding queues: orders (4 before',
+  );
   expect(broker.areClientsIn).toBe(true);
   expect((await convertInPlace(run)).hint).toContain('3 messages expired or went missing');
 });
@@ -88,6 +92,6 @@ it.each([
     Object.assign(run.engine.cluster, { members: async () => [{ name: 'rabbit@mq1', tool }] });
     Object.assign(broker.queues.get(holding) ?? {}, { messages: 4 });
     const end = await convertInPlace(run).catch((error) => error);
-    expect(end.message).toMatch(explains ? /^converted/ : /^fewer messages are held/);
+    expect(end.message).toMatch(explains ? /^converted/ : /^fewer messages are in the holding queues/);
   },
 );

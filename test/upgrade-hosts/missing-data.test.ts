@@ -112,7 +112,7 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
       backup: '/etc/rabbitmq/rabbitmq.conf',
       restore: unblocked,
       'rebalance-leaders': '"moves":[]',
-      'declare-sharded-queue': 'no node lacks the plugin',
+      'declare-sharded-queue': 'every node has the plugin',
       'delete-sharded-queue': 'holds 7 messages and has no consumer',
     });
   });

@@ -61,7 +61,7 @@ export function refusalOf(queue: Queue, type: string): string | undefined {
   if (!['classic', 'quorum'].includes(typeOfQueue(queue))) return 'a plugin provides its type';
   if (queue.exclusive) return 'it is exclusive. It ends with its connection, so restart its client instead';
   if (queue.auto_delete) return 'it is auto-delete. It ends with its last consumer, so stop all its clients instead';
-  if (queue.durable === false && type === 'quorum') return 'it is not durable, as every quorum queue is';
+  if (queue.durable === false && type === 'quorum') return 'it is not durable, and a quorum queue must be durable';
   return reasonToStay({ ...queue, durable: true });
 }
 
@@ -104,12 +104,12 @@ function changeFindings(
     ...about(
       'warning',
       queues.filter(returnsLate),
-      'the lease is under a minute, so waiting messages return after the clients, and can land behind new ones',
+      'x-expires (or the policy key expires) is below 60 s, so clients reconnect before the backlog is restored, and new messages can overtake it',
     ),
     ...about(
       'warning',
       hasFeature(survey.version, 'quorum_priorities') ? becoming('quorum') : [],
-      'a quorum queue obeys the property priority, so such messages change their order',
+      'a quorum queue obeys the message property priority, so messages that have it change their order',
     ),
     ...about(
       'blocker',

@@ -25,12 +25,12 @@ export function changeLines({ name, queues, copies, seconds, bytes }: VhostPlan)
     ...firstLines(queues, queueLines, 10),
     ...firstLines(copies, copyLines),
     '',
-    `All clients of virtual host ${name} are kept out for ${bytes === null ? 'at least' : 'about'} ${duration(seconds)}. ${lockOutText}`,
+    `All clients of virtual host ${name} are disconnected for ${bytes === null ? 'at least' : 'about'} ${duration(seconds)}. ${lockOutText}`,
     'Afterwards, a client that still declares the old arguments or type is refused with error 406.',
-    `A moved message keeps its properties and routing key, but names the exchange ${entranceOf('QUEUE')}, which stays for retries.`,
+    `A moved message keeps its properties and routing key, but its exchange becomes ${entranceOf('QUEUE')}. That exchange stays, for consumers that retry by publishing to it.`,
     ...(keys.every((one) => one !== undefined)
       ? [
-          `Unless clients declare the new arguments, a policy does the same without an outage: ${printJson(Object.assign({}, ...keys))}`,
+          `Unless clients declare the new arguments, a policy does the same without downtime: ${printJson(Object.assign({}, ...keys))}`,
         ]
       : []),
   ];

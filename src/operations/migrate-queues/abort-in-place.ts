@@ -18,18 +18,18 @@ export async function abortLines(run: MigrationRun): Promise<readonly string[]> 
   const converted = await convertedNames(run, 'name');
   const isMixed = converted.length > 0 && converted.length < queues.length;
   return [
-    `Held messages return to their queues in ${vhost}, and then clients are let in.`,
+    `Held messages return to their queues in ${vhost}, and then clients can connect again.`,
     ...(converted.length === 0 ? [] : [`These queues stay ${newForm(run)}: ${joinNames(converted)}`]),
     ...(isMixed && defaultQueueType === 'quorum'
       ? [
-          `They may refuse a declaration without a type (406) until all are converted. To avoid that: ${run.command('resume')}`,
+          `Until all queues are converted, a client that declares one of these without x-queue-type may get error 406. To avoid that: ${run.command('resume')}`,
         ]
       : []),
     ...(converted.length > 0 &&
     run.record.done.at(-1) === 'move-out' &&
     queues.some((queue) => typesOf(queue).to === 'quorum')
       ? [
-          `An empty quorum queue without a binding ${run.record.command === undefined ? 'becomes classic' : 'gets its old form'} again, unless the node tool confirms its leader.`,
+          `A new quorum queue without messages or bindings may be only half declared. Unless the node tool confirms its leader, it ${run.record.command === undefined ? 'becomes classic' : 'gets its old type and arguments'} again.`,
         ]
       : []),
     'If a queue was partly emptied, its oldest messages return behind the others, and some may be duplicated.',

@@ -121,7 +121,7 @@ export function reportDifferences(run: MigrationRun, differences: readonly Diffe
 }
 
 export const missingText = (missing: number): string =>
-  `${counted(missing, 'message')} expired or went missing on the way: see the warnings.`;
+  `${counted(missing, 'message')} expired or went missing during the move: see the warnings.`;
 
 /** Throws CheckFailed if a queue would drop or refuse messages. */
 export function checkRoom(run: MigrationRun, name: string, needed: number, limit: number, unit = 'message'): void {
@@ -129,7 +129,7 @@ export function checkRoom(run: MigrationRun, name: string, needed: number, limit
   refuseUnlessAllowed(
     run,
     `queue ${name} would hold ${counted(needed, unit)}, and its limit is ${limit}`,
-    'It would drop or refuse the excess. Abort, and let consumers shorten it.',
+    'The queue would drop or refuse the excess. Abort the run, and let consumers shorten the queue.',
     excessFinding(name),
   );
 }

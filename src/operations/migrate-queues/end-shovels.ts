@@ -29,7 +29,8 @@ export async function endShovels(run: MigrationRun): Promise<void> {
     };
     const end = engine.clock.now() + (engine.signal.aborted ? graceMs : 0);
     while (engine.clock.now() < end && (await isBusy())) await engine.clock.sleep(250);
-    if (await isBusy()) run.warn('shovels are stopped in their work, so some messages may arrive twice');
+    if (await isBusy())
+      run.warn('the run stops shovels that are still moving messages, so some messages may arrive twice');
     for (const { vhost = '', name = '' } of left) {
       await isFound(api.request('DELETE', path`parameters/shovel/${vhost}/${name}`, { deadline }));
       left = left.slice(1);

@@ -106,7 +106,9 @@ export async function addKeptQueues(run: MigrationRun): Promise<void> {
   if (added.length > 0) {
     await run.save({ queues: [...record.queues, ...added] });
     const names = joinNames(added.map(({ name }) => name));
-    run.warn(`the run also holds the messages of ${names}, so their message TTL starts again`);
+    run.warn(
+      `the run also moves the messages of ${names} to holding queues and back, so their message TTL starts again`,
+    );
   }
   await renewLeases(run);
   // An earlier process may have died between the record and these declarations.
@@ -121,7 +123,7 @@ export async function addKeptQueues(run: MigrationRun): Promise<void> {
 
 /** A declaration renews the lease of a classic queue, and brings back one that has expired. */
 export const renewLeases = (run: MigrationRun, queues = run.record.queues): Promise<void> =>
-  run.each('renewing leases', queues.filter(isLeased), (queue) => renewLease(run, queue));
+  run.each('keeping queues from expiring', queues.filter(isLeased), (queue) => renewLease(run, queue));
 
 async function renewLease(run: MigrationRun, queue: PlannedQueue): Promise<void> {
   const { api, record, version } = run;
@@ -137,7 +139,7 @@ async function renewLease(run: MigrationRun, queue: PlannedQueue): Promise<void>
 /** Only a consumer or a fetch renews the lease of a quorum queue. One with a single active consumer refuses a fetch. */
 export const renewQuorumLeases = (run: MigrationRun): Promise<void> =>
   run.each(
-    'renewing leases',
+    'keeping queues from expiring',
     run.record.queues.filter(
       (queue) => returnsLate(queue) && typesOf(queue).to === 'quorum' && !hasSingleConsumer(queue),
     ),
@@ -370,7 +372,7 @@ async function demandEmpty(run: MigrationRun, names: readonly string[]): Promise
   await run.answeringQueues(allNames(run));
   const answer = await areEmpty(run, names);
   if (answer === true) return;
-  const hint = `To return them to their queue, which keeps its present form: ${run.command('abort')}`;
+  const hint = `To return them to their queue, which keeps its present type and arguments: ${run.command('abort')}`;
   throw new CheckFailed(answer, { hint });
 }
 

@@ -106,14 +106,19 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   const mirroring = await mirroringHint(run);
   await run.always('clean-up', async () => {
     const hint = `Clients may use ${vhost}. ${lossCauses}`;
-    await refuseShortfall(run, run.record.lacking ?? [], 'fewer messages arrived than were held', hint);
+    await refuseShortfall(
+      run,
+      run.record.lacking ?? [],
+      'fewer messages arrived in the new queues than were in the holding queues',
+      hint,
+    );
     await cleanUp(run);
   });
   const { counted: counts, windowSeconds = 0, missing = 0 } = run.record;
   // Older records have only the counts before the move.
   const arrived = run.record.arrived ?? (counts === undefined ? null : sum(counts) - missing);
   const hints = [
-    `Clients were kept out for ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
+    `The downtime was ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
     ...(missing > 0 ? [missingText(missing)] : []),
     ...mirroring,
   ];
@@ -219,7 +224,7 @@ async function checkLifetimes(run: MigrationRun, counts: QueuesByName): Promise<
   }
 }
 
-const fewerHeld = 'fewer messages are held than were counted';
+const fewerHeld = 'fewer messages are in the holding queues than were counted before the move';
 const lossCauses = 'Messages may have expired, or been transient on a node that restarted.';
 
 async function moveIn(run: MigrationRun): Promise<Partial<Migration>> {

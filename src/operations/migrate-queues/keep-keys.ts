@@ -57,7 +57,8 @@ const orderOf = (ring: Ring): string =>
   JSON.stringify(ring.map((one) => [one.source, one.destination_type, one.destination]));
 
 function keysMove(run: MigrationRun, problem: string): void {
-  const hint = 'That needs the node tool, and all bound queues running.';
+  const hint =
+    'In another order of bindings, routing keys go to other queues. To confirm the order, rabbitctl needs the node tool over SSH, and all bound queues must be running.';
   const accept = { override: 'moved-keys', findings: [problem], lead: 'To accept the moved keys' };
   if (run.record.aborting || run.isReopening || isAccepted(run.engine, accept) || isLifted(run.engine, 'moved-keys'))
     run.warn(problem);

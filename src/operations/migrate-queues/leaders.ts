@@ -64,7 +64,7 @@ export async function hasLeader(run: MigrationRun, vhost: string, queue: string)
 
 export const noLeaderError = (names: readonly string[]): CheckFailed =>
   new CheckFailed(`quorum queues have no leader, and their election failed: ${joinNames(names)}`, {
-    hint: `Most of their nodes must run. Check: ${commandToType('health')}`,
+    hint: `A majority of the nodes with their replicas must be running. Check: ${commandToType('health')}`,
   });
 
 /** Returns the quorum queues that have no leader even after an election; undefined if no node tool answers. */
@@ -78,6 +78,9 @@ export async function electLeaders({ engine }: MigrationRun, vhost: string): Pro
     io:put_chars([["line ", base64:encode(Name), 10] || {Name, Pid} <- Asked, receive {Pid, Has} -> Has =/= true end]).`;
   const lines = await linesFromAnyNode(engine.cluster, expression);
   if (!(lines instanceof CliError)) return new Set(lines.map((line) => Buffer.from(line, 'base64').toString()));
-  engine.emit({ event: 'note', message: `the new queues were not asked for their leaders: ${lines.message}` });
+  engine.emit({
+    event: 'note',
+    message: `rabbitctl could not check that the new quorum queues have leaders: ${lines.message}`,
+  });
   return undefined;
 }

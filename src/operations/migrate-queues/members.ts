@@ -20,7 +20,7 @@ export class MemberFault extends CheckFailed {
       split: `a partition has split the cluster at ${names}`,
       missing: `the cluster lacks ${names}`,
       alarmed: `an alarm on ${names} keeps messages from moving`,
-      unknown: 'the cluster does not tell which members run',
+      unknown: 'the HTTP API does not show which nodes are running',
     }[fault];
     super(problem, fault === 'missing' || fault === 'split' ? {} : { hint: `Check: ${commandToType('health')}` });
   }
@@ -59,7 +59,7 @@ export async function awaitMembers(run: MigrationRun, find = findFault): Promise
     if (found?.fault === 'split') throw found;
     if (found === undefined) return clock.now() >= trustedFrom || 'a member has just returned';
     trustedFrom = clock.now() + splitLagMs;
-    const hint = `Going on without it could lose messages. To let the clients in meanwhile: ${run.command('abort')}`;
+    const hint = `The run could lose messages if it continued now. To let clients connect in the meantime: ${run.command('abort')}`;
     return { reason: found.message, hint, left: 1 };
   };
   await run.wait(ask, { every: 1000 });

@@ -68,7 +68,7 @@ export async function moveMessages(
     for (const { source } of stalled)
       run.warn(`queue ${source} has not become shorter for ${stalledSeconds} s, so its shovel is started again`);
     await run.each(
-      'renewing leases',
+      'keeping queues from expiring',
       waiting.flatMap(({ renew }) => renew ?? []),
       (renew) => renew(),
     );

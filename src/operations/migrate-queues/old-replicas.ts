@@ -86,12 +86,17 @@ export const placeholderError = (
   names: readonly string[],
   senders: readonly string[],
 ): CheckFailed =>
-  new CheckFailed(`a missing member may keep an old replica, so these queues are unavailable: ${joinNames(names)}`, {
-    hint: [
-      'Their holding queues keep their messages, and those from their bindings. A placeholder refuses other messages, and declarations.',
-      ...(senders.length > 0
-        ? [`It drops dead letters too, so the backlog of these queues stays held: ${joinNames(senders)}`]
-        : []),
-      `When the member is back: ${run.command('abort')}`,
-    ].join('\n'),
-  });
+  new CheckFailed(
+    `a node that is missing may still have a replica of the deleted queue, which could overwrite a new one, so these queues are unavailable: ${joinNames(names)}`,
+    {
+      hint: [
+        'Their messages stay in holding queues, which also receive what their bindings route. Under each name there is a placeholder queue, which refuses all other messages and all declarations.',
+        ...(senders.length > 0
+          ? [
+              `A placeholder would drop dead letters, so the messages of these queues stay in holding queues too: ${joinNames(senders)}`,
+            ]
+          : []),
+        `When the node is back: ${run.command('abort')}`,
+      ].join('\n'),
+    },
+  );

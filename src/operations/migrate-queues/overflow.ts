@@ -111,7 +111,9 @@ export async function restoreOverflowEarly(run: MigrationRun): Promise<void> {
     await removeWithinLimits(run, vhost, { hasCurrentCounts: done.includes('move-in'), timeout: 12 });
   } catch (error) {
     if (!(error instanceof TimedOut || error instanceof QueueUnlisted)) throw error;
-    run.warn(`clients return while full queues of ${vhost} refuse new messages: ${error.message}`);
+    run.warn(
+      `clients can connect again, but for now a full queue in ${vhost} refuses new messages instead of dropping old ones: ${error.message}`,
+    );
   }
 }
 
@@ -128,7 +130,7 @@ export async function restoreOverflow(run: MigrationRun, vhost: string): Promise
     ].join('\n');
     throw new CheckFailed(`a length limit could still drop moved messages: ${cause.message}`, {
       hint,
-      accept: cause.accept && { ...cause.accept, lead: 'To let it drop any excess' },
+      accept: cause.accept && { ...cause.accept, lead: 'To let the queue drop what exceeds its limit' },
       cause,
     });
   }

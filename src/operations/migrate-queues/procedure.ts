@@ -125,7 +125,7 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
     const failure = mayUndo && error instanceof Paused ? await undoAttempt(run, error) : error;
     const { access, aborting } = run.record;
     const until = aborting ? `this succeeds: ${run.command('abort')}` : 'you resume or abort this run';
-    if (access !== undefined) run.warn(`clients are kept out of ${access.vhost} until ${until}`);
+    if (access !== undefined) run.warn(`clients cannot connect to ${access.vhost} until ${until}`);
     throw failure;
   }
 }

@@ -76,13 +76,14 @@ export async function reopen(run: MigrationRun): Promise<readonly string[]> {
 /** Reopens after a failure before the first deletion. Returns the pause, with a line on what became of the messages. */
 export async function undoAttempt(run: MigrationRun, pause: Paused): Promise<Paused> {
   const { vhost } = run.record;
-  run.warn(`the run lets the clients in again, because it cannot go on: ${pause.message}`);
+  run.warn(`the run cannot continue, so it returns the messages and lets clients connect again: ${pause.message}`);
   const outcome = await reopen(run).then(
     (counts) => [`The messages are in their queues, and clients may use ${vhost}.`, ...counts].join(' '),
     (error: unknown) => {
       if (!(error instanceof CliError) || error instanceof Locked || error instanceof Interrupted) throw error;
-      const clients = run.record.access === undefined ? `Clients may use ${vhost}, but` : 'Clients are still out, and';
-      return `${clients} messages may stay held until you resume or abort, and were not counted again: ${error.message}`;
+      const clients =
+        run.record.access === undefined ? `Clients may use ${vhost}, but` : 'Clients still cannot connect, and';
+      return `${clients} messages may stay in holding queues until you resume or abort. They were not counted again: ${error.message}`;
     },
   );
   const hint = [pause.hint ?? [], `No queue was deleted. ${outcome}`].flat().join('\n');
@@ -122,7 +123,7 @@ export async function letInAfter(error: unknown, run: MigrationRun): Promise<voi
   } finally {
     await restoreAccess(run);
     run.warn(
-      `clients may use ${access.vhost} again, but messages may remain in holding queues. So may new ones for a queue that was down. To return them${run.record.aborting ? ', repeat' : ''}: ${run.command('abort')}`,
+      `clients may use ${access.vhost} again, but messages may remain in holding queues. New messages for a queue that was down may go there too. To return them${run.record.aborting ? ', repeat' : ''}: ${run.command('abort')}`,
     );
   }
 }

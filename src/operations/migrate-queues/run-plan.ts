@@ -113,7 +113,7 @@ async function planWork(cluster: Cluster, options: MigrationRunOptions): Promise
   if (open.command !== undefined) throw unfinishedError(open);
   if (!awaitsFinish(open)) {
     const details = [
-      `An earlier migration of ${open.vhost} is unfinished and has lost its lock. This run continues it with its own selection.`,
+      `An earlier migration of ${open.vhost} is unfinished and has lost its run lock. This run continues that migration, with the queues that were selected then.`,
     ];
     return { migration: open, details, verdicts: [] };
   }
@@ -172,7 +172,7 @@ export async function linkVerdicts(cluster: Cluster, vhost: string, into?: strin
           'links',
           'warning',
           await shovelsWithoutUser(cluster.api, vhost),
-          'shovels are paused while clients are out',
+          'shovels are paused during the downtime',
         ),
         ...about(
           'links',

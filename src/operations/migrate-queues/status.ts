@@ -115,7 +115,9 @@ function queueLines(places: readonly QueueStatus[], isBeside: boolean): readonly
 
 async function clientLines(cluster: Cluster, { vhost, into, access }: Migration): Promise<readonly string[]> {
   if (access !== undefined)
-    return [`Clients are kept out of ${access.vhost} since ${localTime(new Date(access.since).toISOString())}.`];
+    return [
+      `Clients cannot connect to ${access.vhost}. The downtime began at ${localTime(new Date(access.since).toISOString())}.`,
+    ];
   return into === undefined ? ['Clients may connect.'] : connectedClientLines(cluster, vhost);
 }
 

@@ -17,10 +17,10 @@ export async function clearNames({ cluster: { api }, plan, signal, commands }: E
     const body = parseJson(definition, true) as QueueDefinition;
     if (existing.has(name) || body.arguments?.['x-queue-type'] !== 'quorum') continue;
     const view = await readMemberView(api, { signal });
-    if (view === undefined) throw new Unavailable('the cluster does not tell which members run');
+    if (view === undefined) throw new Unavailable('the HTTP API does not show which nodes are running');
     if (view.missing.length > 0 || view.split?.length)
       throw new CheckFailed(`queue ${name} is not declared again, because a member's old replica could overwrite it`, {
-        hint: `Exchange ${layout.name} stays deleted for now. When all members are together: ${commands().abort}`,
+        hint: `Exchange ${layout.name} stays deleted for now. When all nodes are running and connected: ${commands().abort}`,
       });
     await declareQueue(api, layout.vhost, name, body);
     // A client may already publish to the shard by its name.

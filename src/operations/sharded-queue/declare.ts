@@ -73,7 +73,7 @@ export const declareShardedQueue: ClusterProcedure<ShardingPlan> = {
     return {
       plan: { ...unchanged, sharded, details, toDo: steps.map(([state]) => state), ...(await noteAbsent(api)) },
       verdicts: [
-        ...toVerdicts('plugins', plugin, 'no node lacks the plugin'),
+        ...toVerdicts('plugins', plugin, 'every node has the plugin'),
         ...toVerdicts('members', away, 'every node is in service'),
         ...existing,
       ],

@@ -214,7 +214,7 @@ async function readCheckedTopology(engine: Engine): Promise<Topology> {
   const accept = {
     override: 'message-loss',
     findings: references.map((one) => `the messages of ${one} are lost`),
-    lead: 'To lose the messages that they send',
+    lead: 'To accept the loss of the messages that these objects send',
   };
   if (references.length > 0 && !isAccepted(engine, accept))
     throw new CheckFailed(referenceProblem(references), {

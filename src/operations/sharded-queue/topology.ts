@@ -257,7 +257,7 @@ export async function deleteShards(
     // The server also answers "not found" for a queue that is down.
     if ((await plannedShards(engine)).some(({ name }) => name === shard.name))
       throw new CheckFailed(`${shard.name} does not answer, and was not deleted`, {
-        hint: 'Repeat this when it runs.',
+        hint: 'Repeat the command when that queue is running.',
       });
   }
 }

@@ -230,7 +230,7 @@ export function reasonOfLease(queue: Queue, policy: Settings, hasConsumer: boole
   if ('x-expires' in (queue.arguments ?? {}))
     return convertsConsumed && hasConsumer && !isDelayQueue(queue, policy)
       ? undefined
-      : 'a declaration would not renew x-expires on a quorum queue';
+      : 'declaring a quorum queue again would not reset its x-expires timer';
   if (!('expires' in policy)) return undefined;
   if (!hasConsumer) return 'a policy sets expires, and no consumer is known that would keep a quorum queue alive';
   return Number(policy.expires) < 60_000 ? 'a policy sets expires to less than a minute' : undefined;

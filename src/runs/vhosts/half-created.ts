@@ -17,7 +17,7 @@ export async function demandWholeVhost(api: ManagementApi, name: string, advise:
   const vhost = (await listVhosts(api, ['name', 'cluster_state'])).find((one) => one.name === name);
   if (vhost === undefined || (await listQueues(api, name, ['name'])).length > 0) return;
   if (!(await listExchangeNames(api, name)).includes(lastBuiltIn))
-    throw new CheckFailed(`virtual host ${name} lacks built-in exchanges, because its creation was cut off`, {
+    throw new CheckFailed(`virtual host ${name} lacks built-in exchanges, because its creation was interrupted`, {
       hint: lines(
         `It has no queues. If you gave it permissions, policies, exchanges or shovels, save them: ${advise('export_definitions', ['FILE'])}`,
         `Delete it, and the run creates it again when you resume: ${advise('delete_vhost', [name])}`,

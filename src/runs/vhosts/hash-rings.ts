@@ -43,7 +43,10 @@ export async function readRings(cluster: Cluster, routes: Routes, { vhost, into,
     `${movedKeys}: ${joinNames(lost.map(([name]) => name))}\n${reason}`;
   const lines = await askForBuckets(cluster, vhost);
   if (lines instanceof CliError)
-    return { rings: [], problem: problemOf(exchanges, `Keeping them needs the node tool: ${lines.message}`) };
+    return {
+      rings: [],
+      problem: problemOf(exchanges, `To keep each key with its queue, rabbitctl needs the node tool: ${lines.message}`),
+    };
   const places = new Map(lines.map((line, place) => [line, place]));
   const placeOf = (binding: Binding) => places.get(lineOf(binding)) ?? -1;
   const isPlain = ([name, { bindings }]: (typeof exchanges)[number]) =>

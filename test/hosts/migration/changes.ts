@@ -33,8 +33,7 @@ export function describeChanges(lab: () => Lab): void {
     expect(ran.code, ran.output).toBe(code);
     return ran;
   };
-  const outage = (what: string, output: string) =>
-    reportToStderr(`  ${what}: ${/Clients were kept out.*/.exec(output)}`);
+  const outage = (what: string, output: string) => reportToStderr(`  ${what}: ${/The downtime was.*/.exec(output)}`);
   const declare = async (queue: string, args: object) => {
     const connection = await scene.connect();
     const channel = (await connection.createChannel()).on('error', () => {});

@@ -73,7 +73,9 @@ export function describeLosses(lab: () => Lab): void {
       await scene.in('POST', 'exchanges/V/amq.default/publish', message);
       await ends(137, ['resume'], (write) => write.includes('"state":"move-in"'));
       await takeOne(holding);
-      expect(await ends(75, ['resume'])).toContain('fewer messages arrived than were held');
+      expect(await ends(75, ['resume'])).toContain(
+        'fewer messages arrived in the new queues than were in the holding queues',
+      );
       expect(Object.keys(await scene.types())).toContain(holding);
       await scene.connect();
       expect(await ends(0, ['resume', '--accept'])).toContain('2 messages expired or went missing');

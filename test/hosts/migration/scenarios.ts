@@ -250,7 +250,7 @@ export function describeMigration(lab: () => Lab): void {
       };
       // These nodes lack the relaxed check, which a virtual host with delay queues needs.
       const output = await ends(end === 'run' ? 0 : 137, run('--allow-refused-clients'), { afterWrite });
-      expect(output).toMatch(/held too[^:]*:\s+planned\n/);
+      expect(output).toMatch(/holding queues and back too[^:]*:\s+planned\n/);
       if (end !== 'run') {
         await until('the leases to run out', async () => !/late|reply/.test(Object.keys(await scene.types()).join()));
         await ends(end === 'abort' ? 76 : 0, [end]);
@@ -306,7 +306,7 @@ export function describeMigration(lab: () => Lab): void {
     await scene.fill(backlog, 100_000);
     await traffic.start();
     const output = await ends(0, run());
-    expect(output).toMatch(/\d+ of 100\d{3} messages moved, about .* left[\s\S]*Clients were kept out for .*predicted/);
+    expect(output).toMatch(/\d+ of 100\d{3} messages moved, about .* left[\s\S]*The downtime was .*predicted/);
     expect(await traffic.finish()).toMatchObject({ overtaken: [] });
     expect(await contents(backlog)).toEqual(numbers(100_000));
   });

@@ -33,7 +33,7 @@ export async function killVhostMove(
       expect([await blue.serves(), await green.serves()], last.output).toContain(false);
     last = await killAtWrite(next, 3 + kills * step);
     // A kill can cut off the creation of the virtual host.
-    const advised = /creation was cut off[\s\S]*?you resume: rabbitctl (.*)/.exec(last.output)?.[1];
+    const advised = /creation was interrupted[\s\S]*?you resume: rabbitctl (.*)/.exec(last.output)?.[1];
     if (advised === undefined) continue;
     await scene.type(advised);
     last = await killAtWrite(next, 3 + kills * step);

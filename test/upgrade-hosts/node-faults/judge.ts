@@ -41,7 +41,7 @@ export class Judge {
     if (said === undefined || operation.isUntouched === undefined) return;
     const mayHaveDeleted = point === 'deletion' || point === 'declaration' || !(await operation.isUntouched(scene));
     if (!mayHaveDeleted) await this.demand('clients get in if nothing was deleted', () => this.letsIn());
-    else if (said.code !== 75 || !/kept out/.test(said.text))
+    else if (said.code !== 75 || !/clients cannot connect to/.test(said.text))
       await this.demand('clients get in unless a pause says otherwise', () => this.letsIn());
     if (said.code !== 0 || fault === 'alarm' || (await scene.queue('orders'))?.type !== 'quorum') return;
     scene.clients.areExposed = false;

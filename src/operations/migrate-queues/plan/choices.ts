@@ -36,7 +36,7 @@ export function expiringVerdicts(
   );
   const objects = queueSubjects(found.map((queue) => ({ ...queue, vhost })));
   const owner = users.length === 0 ? 'an application' : `the application of user ${joinNames([...new Set(users)])}`;
-  const problem = `${owner} is down at each stop of the node that has its queues with x-expires, which stay classic: ${joinQueues(objects, 3)}`;
+  const problem = `${owner} uses queues with x-expires, which stay classic. The application is down whenever the node of these queues stops: ${joinQueues(objects, 3)}`;
   return [{ check: 'clients', level: 'warning', rule: 'consumed-expiring', vhost, objects, problem }];
 }
 

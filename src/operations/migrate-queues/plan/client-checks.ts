@@ -70,7 +70,7 @@ function prefetchBlocker(
   );
   // Each Celery worker has such a queue for its remote control.
   const rule = queues.some(({ name }) => name?.endsWith('.celery.pidbox')) ? 'celery-prefetch' : 'global-prefetch';
-  const use = isGuess ? 'have no prefetch of their own, and the logs show' : 'use';
+  const use = isGuess ? 'have no per-consumer prefetch, and the logs show that clients use' : 'use';
   return about(
     'blocker',
     objects,
@@ -115,7 +115,7 @@ export function nextBootVerdicts(
         boot.files
           .filter(({ document = {} }) => listOf(document, 'permissions').some(({ vhost }) => vhost === name))
           .map(({ path }) => ({ name: path })),
-        `after finish, each start of a node lets clients into ${name} again, because it imports`,
+        `after migrate-queues finish, clients could connect to ${name} again, because a node imports its permissions at each start from`,
         `When you finish, replace the objects of ${name} there with those of ${into}.`,
       ),
     );
@@ -127,7 +127,7 @@ export function nextBootVerdicts(
         (plan) => convertedQueues(plan).length > 0 && new Map(planned).get(plan.into ?? plan.name) !== 'quorum',
       ),
     'warning',
-    `the files of ${joinNames(relaxedUntilBoot)} lack the relaxed check, so after the next start ${refusalText('refused')}`,
+    `the relaxed check is on, but not in the configuration files of ${joinNames(relaxedUntilBoot)}, so after the next start ${refusalText('refused')}`,
   ).map(advising(relaxCheck));
   return [
     ...toVerdicts('clients', strictAgain, ''),
@@ -155,7 +155,7 @@ export async function refusalReminder(cluster: Cluster, migrated: readonly strin
     if (outcome === 'accepted') return [];
     const setType = commandToType('update_vhost_metadata', [name], { 'default-queue-type': 'classic' });
     const needsType = canRelax && defaultQueueType === undefined && !hasFeature(version, 'implicit_classic_type');
-    const advice = needsType ? `They need a default type: ${setType}` : undefined;
+    const advice = needsType ? `The virtual host needs a default queue type: ${setType}` : undefined;
     return [{ level: 'warning', problem: `In ${name}, ${refusalText(outcome)}.`, advice, separator: ' ' }];
   });
   if (first === undefined) return [];

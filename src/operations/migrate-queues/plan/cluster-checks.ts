@@ -33,7 +33,7 @@ export function clusterVerdicts(
       [...missingPlugin(survey, 'rabbitmq_shovel'), ...(skipsFederation ? [] : federation(survey, into))],
       'the plugins are enabled',
     ),
-    ...toVerdicts('authorisation', authorisation(survey, into), 'permissions can keep clients out'),
+    ...toVerdicts('authorisation', authorisation(survey, into), 'removing permissions stops clients from connecting'),
     ...toVerdicts('disk', [...smallDisks(survey, diskBytes), ...unknown], 'every disk has enough free space'),
     ...toVerdicts(
       'memory',
@@ -111,7 +111,7 @@ const authorisation = ({ settings }: MigrationSurvey, into: string | undefined):
       return [{ level: 'warning', node, problem: `its settings could not be read: ${problem}`, advice }];
     }
     if (external.length === 0) return [];
-    const found = `authorises clients through ${external.join(', ')}, so removing permissions does not keep them out`;
+    const found = `authorises clients through ${external.join(', ')}, so removing permissions does not stop them from connecting`;
     if (into === undefined) {
       const advice = 'Move the queues to a new virtual host with --into.';
       return [{ level: 'blocker', rule: 'selection', node, problem: found, advice }];

@@ -26,7 +26,7 @@ export function laterQueueFindings(
   const chosen = chosenType(selection, vhost.name);
   const shouldRelax = canRelaxUntyped(version) && hasRelaxedNodes(survey) !== true;
   const staysClassic = chosen === undefined && vhost.defaultQueueType !== 'quorum';
-  const advice = `Turn on the relaxed check first.${staysClassic ? ' Later queues then stay classic.' : ''}`;
+  const advice = `Turn on the relaxed check first.${staysClassic ? ' Queues that are declared afterwards then stay classic.' : ''}`;
   const relaxing = (found: RunFinding): RunFinding => ({ ...found, advice, settings: [relaxCheck] });
   const delaying = shouldRelax && vhost.defaultQueueType !== 'quorum' ? leasedQueues(vhost, plan, version) : [];
   const refusal = `clients that declare a converted queue with x-queue-type=classic (FastStream, Hutch) ${hasRelaxedNodes(survey) === false ? 'will' : 'may'} get error 406`;
@@ -39,7 +39,7 @@ export function laterQueueFindings(
     ...about(
       'blocker',
       delaying,
-      'without the relaxed check, clients that declare no type get error 406, because the default queue type quorum would break queues with expires, such as delay queues',
+      'without the relaxed check, clients that declare no type get error 406. Setting the default queue type to quorum would avoid that, but would break these queues with expires, such as delay queues',
     ).map((found): RunFinding => ({ ...relaxing(found), override: 'refused-clients' })),
     ...(shouldRelax ? risk.map(relaxing) : risk),
     ...(chosen === undefined || chosen === plan.laterQueueType ? [] : [declined(vhost, plan, selection, version)]),
@@ -63,9 +63,9 @@ function declined(vhost: VhostSurvey, plan: VhostPlan, selection: Selection, ver
 }
 
 const quorumRisks = [
-  'later queues without a type become quorum queues, which their authors may not have tested:',
-  'a delay queue (Symfony, Laravel) expires with its messages, because declaring it again no longer renews it',
-  'a durable queue for each process (Nameko) is a Raft cluster, whose name a node keeps until it restarts',
+  'queues that are declared afterwards without a type become quorum queues, which applications may not expect:',
+  'a delay queue (Symfony, Laravel) expires with its messages, because declaring it again no longer resets its x-expires timer',
+  'a durable queue for each process (Nameko) uses up an Erlang atom, which a node frees only when it restarts',
   'a queue with x-max-priority, x-queue-mode (MassTransit) or no name (Logstash) is refused with error 406',
 ].join('\n  ');
 

@@ -60,7 +60,7 @@ export function bufferPolicyFindings(survey: MigrationSurvey, vhost: VhostSurvey
     survey,
     vhost,
     buffersOf(buffered),
-    'Empty quorum queues need no holding queue: let consumers empty them.',
+    'Or let consumers empty the quorum queues first: an empty one needs no holding queue.',
   );
 }
 

@@ -120,7 +120,7 @@ function vhostTotals(vhosts: readonly VhostPlan[]): readonly string[] {
   return [
     `${vhosts.length} virtual hosts, in place: ${summary(vhosts.flatMap(({ queues }) => queues))}`,
     ...firstLines(largestFirst(vhosts), line).map((text) => `  ${text}`),
-    'Clients are kept out for these times. Add --vhost NAME for the details of one virtual host, or -o json for all.',
+    'Each time is the downtime of that virtual host. Add --vhost NAME for the details of one virtual host, or -o json for all.',
   ];
 }
 
@@ -157,18 +157,18 @@ export function vhostLines(plan: VhostPlan, version: string): readonly string[] 
     ...section('Consumers', consumerLines(plan, version)),
     ...section('Needs', [
       `${plan.diskBytes === null ? 'an unknown amount' : sizeText(plan.diskBytes)} of disk on each node, to move ${messagesText(plan.messages)} (${bytesText(plan.bytes)})`,
-      `${timeText(plan)}${into === undefined ? ', during which clients are kept out' : ' to move these messages; clients move one by one before that'}`,
+      `${timeText(plan)}${into === undefined ? ', during which clients cannot connect' : ' to move these messages; clients move one by one before that'}`,
       ...(into === undefined ? [lockOutText] : []),
     ]),
   ];
 }
 
-export const lockOutText = 'A client that is kept out gets error 530, and some libraries then give up.';
+export const lockOutText = 'A client that tries to connect gets error 530, and some libraries then stop reconnecting.';
 
 function laterQueuesText({ leavesDurableClassic }: VhostPlan, version: string): string {
   const canChoose = !leavesDurableClassic && canRelaxUntyped(version);
   const replicas = hasFeature(version, 'mirrored_queues') ? 'no replicas once mirroring ends' : 'no replicas';
-  return `Later queues without a type are classic, and have ${replicas}.${canChoose ? ' --default-queue-type quorum chooses otherwise.' : ''}`;
+  return `Queues that are declared afterwards without a type are classic, and have ${replicas}.${canChoose ? ' To make them quorum queues, add --default-queue-type quorum.' : ''}`;
 }
 
 export const subscribersText =
@@ -182,7 +182,7 @@ function consumerLines({ name, into, federates, deliveryLimit }: VhostPlan, vers
     deliveryLimit !== undefined && deliveryLimitText(deliveryLimit),
     into !== undefined && !federates && `In ${into}, they get the messages of ${name} only when you finish.`,
     into !== undefined && subscribersText,
-    `A message that ${into === undefined ? 'the run' : 'finish'} moves keeps its routing key, but names the exchange ${entranceOf('QUEUE')}, which stays for retries.`,
+    `A message that ${into === undefined ? 'the run' : 'finish'} moves keeps its routing key, but its exchange becomes ${entranceOf('QUEUE')}. That exchange stays, for consumers that retry by publishing to it.`,
     ...amqp10Lines(version),
     hasFeature(version, 'quorum_priorities') &&
       'Messages with the property priority change their order: quorum queues obey it even without x-max-priority.',
@@ -256,8 +256,8 @@ export const copyLines = ({
   definition,
   queues,
 }: PolicyCopy): readonly string[] => [
-  `new ${kindNames[kind]} ${name} for ${queues.length === 0 ? 'later queues' : counted(queues.length, 'queue')}${original === undefined ? '' : `, instead of ${original}`}: priority ${priority}, pattern ${pattern.length > 200 ? `${pattern.slice(0, 200)}…` : pattern}`,
-  `  ${printJson(definition)}${definition === noLimit ? ', which only keeps lower policies away' : ''}`,
+  `new ${kindNames[kind]} ${name} for ${queues.length === 0 ? 'queues that are declared afterwards' : counted(queues.length, 'queue')}${original === undefined ? '' : `, instead of ${original}`}: priority ${priority}, pattern ${pattern.length > 200 ? `${pattern.slice(0, 200)}…` : pattern}`,
+  `  ${printJson(definition)}${definition === noLimit ? ', which has no effect but to keep policies of lower priority from applying' : ''}`,
 ];
 
 function clientLines({ declaration, outcome, advice }: ClientAdvice): readonly string[] {

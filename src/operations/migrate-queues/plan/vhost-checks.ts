@@ -35,7 +35,7 @@ export function vhostVerdicts(survey: MigrationSurvey, vhost: VhostSurvey, plan:
         ...windowBlockers(vhost, plan, survey.version),
         ...recordSizeFindings(survey, vhost, plan),
       ],
-      'no limit or TTL is in the way',
+      'no limit or TTL endangers the messages',
     ),
     ...toVerdicts('message-size', messageSizes(survey, plan), ''),
     ...toVerdicts('routing', routeFindings(vhost, plan, survey.version), 'messages keep their routes'),
@@ -116,9 +116,12 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
   );
   return [
     ...about('blocker', down, 'queues are not running', `For the cause: ${commandToType('health')}`),
-    ...about('blocker', unaddressable, 'HTTP cannot address the names of queues', 'Leave them out with --pattern.').map(
-      advisingSelection,
-    ),
+    ...about(
+      'blocker',
+      unaddressable,
+      'the HTTP API cannot address queues with these names',
+      'Leave them out with --pattern.',
+    ).map(advisingSelection),
     ...about(
       'warning',
       stale,
@@ -171,7 +174,7 @@ function limits(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly 
     ...finding(
       connections >= 0 && connections < 2,
       'blocker',
-      `max-connections is ${connections}, which keeps the shovels out`,
+      `max-connections is ${connections}, so the shovels that move the messages cannot connect`,
       connectionLimitAdvice(vhost),
     ),
   ];
@@ -223,7 +226,7 @@ function overflow(
         : filled.filter((queue) =>
             Number.isFinite(limitOf('max-length-bytes', queue.arguments, queue.after.definition)),
           ),
-      'without statistics their size is unknown, so the clean-up pauses until consumers have emptied these queues with max-length-bytes',
+      'without the management statistics the size of a queue is unknown, so the clean-up pauses until consumers have emptied these queues with max-length-bytes',
     ),
     ...about(
       'warning',
@@ -263,13 +266,13 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
     ...about(
       'blocker',
       soon,
-      `queues expire in less than ${duration(seconds)}, and could be deleted while clients are out`,
+      `queues expire in less than ${duration(seconds)}, and could be deleted during the downtime`,
       'Let consumers shorten the queues of this run, or, if a policy sets expires, raise it until the run has ended.',
     ).map((found): RunFinding => ({ ...found, override: 'message-loss' })),
     ...about(
       'warning',
       plan.kept,
-      'other queues could lose messages while clients are out, so their messages are held too, and each TTL or delay starts again',
+      'other queues could lose messages during the downtime, so their messages move to holding queues and back too, and each TTL or delay starts again',
     ),
     ...about(
       'warning',
@@ -305,14 +308,14 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
     ...about(
       into === undefined ? 'blocker' : 'warning',
       sharing,
-      `clients log in as ${user}, like rabbitctl, and cannot be kept out`,
+      `clients log in as ${user}, like rabbitctl, so the run cannot stop them from connecting`,
       'Give rabbitctl an administrator of its own, with --username.',
     ),
     ...about(
       'warning',
       links.length === 0 ? inner : [],
       `connections inside a node log in as ${user}, like rabbitctl`,
-      'If they belong to a static shovel, stop it first: it cannot be kept out.',
+      'If they belong to a static shovel, stop that shovel first: the run cannot stop it from connecting.',
     ),
     ...finding(
       into !== undefined && vhostNames.includes(into),

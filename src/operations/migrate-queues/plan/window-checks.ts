@@ -28,7 +28,7 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
       'blocker',
       senders,
       'other queues dead-letter through the default exchange, which drops messages while their target is replaced',
-      'Their messages cannot be held. Leave their targets out with --pattern, or stop their clients and delete these queues once they are empty.',
+      'The run cannot move their messages to holding queues. Leave their target queues out with --pattern, or stop their clients and delete these queues once they are empty.',
     ).map(advisingSelection),
     ...about(
       'blocker',
@@ -88,7 +88,7 @@ function lockOutLosses(
     ...about(
       'warning',
       bystanders.filter((queue) => limitOf('message-ttl', queue.arguments, policyOf(queue)) <= shortTtl),
-      'other queues have a short message TTL, so their messages can expire while their consumers are kept out',
+      'other queues have a short message TTL, so their messages can expire while their consumers are disconnected',
       'Stop their publishers first.',
     ),
   ];
@@ -104,7 +104,7 @@ export const connectionLimitAdvice = ({ name, limits }: VhostSurvey): string =>
 
 export function exchangeShovelWarning({ name, exchangeShovels = [] }: VhostSurvey): readonly Verdict[] {
   if (exchangeShovels.length === 0) return [];
-  const problem = `shovels with src-exchange lose their backlog, and all that is published, while they are kept out of ${name}: ${joinNames(exchangeShovels)}`;
+  const problem = `shovels with src-exchange lose their backlog, and all that is published, while they cannot connect to ${name}: ${joinNames(exchangeShovels)}`;
   const advice = 'Bind a durable queue to the exchange, and make it their src-queue first.';
   return [{ check: 'links', level: 'warning', problem, advice }];
 }
