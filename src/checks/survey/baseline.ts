@@ -3,6 +3,7 @@ import { getFullOverview, getOverview, identityColumns } from '../../api/overvie
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
+import { probeIdOf } from '../../cluster/probe-names.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { asUnknown } from '../../errors.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
@@ -13,7 +14,7 @@ import { isLeaderless } from '../queues/queues.js';
 
 /** The state of the cluster before the run, for the final verification. */
 export interface Baseline {
-  /** Durable queues that outlive a restart, as `VHOST\0NAME`, sorted. */
+  /** Durable queues that outlive a restart, as `VHOST\0NAME`, sorted. Without those of `health --probe`. */
   readonly queues: readonly string[];
   /** The `queues` that have no leader. */
   readonly leaderless: readonly string[];
@@ -64,7 +65,7 @@ export async function takeBaselineWithoutCount(
       }),
     ),
   ]);
-  const durable = queues.filter(outlivesRestart);
+  const durable = queues.filter((queue) => outlivesRestart(queue) && probeIdOf(queue.name) === undefined);
   const mirrored = durable.filter((queue) => hasStaleMirror(queue) && !syncsAutomatically(queue));
   return {
     queues: durable.map(identityOf).toSorted(),

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { type Baseline, takeBaseline } from '../../../src/checks/survey/baseline.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
+import { newProbeId } from '../../../src/cluster/probe-names.js';
 import { compareBaseline } from '../../../src/runs/steps/verify.js';
 import { api, member, verdictLines } from '../preflight/surveys.js';
 
@@ -24,6 +25,13 @@ test('records durable queues that outlive their clients, all leaders and node ve
     members: ['rabbit@mq1', 'rabbit@mq2'],
     versions: { 'rabbit@mq1': '4.0.5', 'rabbit@mq2': '4.0.5' },
   });
+});
+
+test('leaves out the queues of a probe, whose deletion would pause the run', async () => {
+  const id = newProbeId(Date.now());
+  const queues = [id, 'rabbitctl-probe'].map((vhost) => ({ ...durable, vhost, name: `${id}.1.classic` }));
+  const cluster = { api: api({ queues }, '4.0.5') } as unknown as Cluster;
+  expect(await takeBaseline(cluster, [])).toMatchObject({ queues: [] });
 });
 
 test('counts the messages of the queues themselves, not those of the statistics', async () => {
