@@ -1,9 +1,11 @@
 import { type Branch, type DoctorItem, type ExaminedNode, failure } from '../checks/doctor-item.js';
+import { disabledFlags } from '../checks/facts/boot-failures.js';
 import { withoutResult } from '../checks/facts/node-queries.js';
 import type { Node } from '../cluster/cluster.js';
 import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
 import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
 import { CliError, Interrupted } from '../errors.js';
+import { commandToType, lines } from '../text/advice.js';
 
 /** These checks see only symptoms of an incident. Their advice, such as to start the node, would contradict it. */
 const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login', 'version'];
@@ -55,6 +57,19 @@ export function withoutCookieCopy({ node, branches }: ExaminedNode, givenUp: rea
       ? { ...item, advice: `${advice}\nAmong the members: ${item.advice ?? ''}` }
       : item;
   return { node, branches: branches.map(({ title, items }) => ({ title, items: items.map(revise) })) };
+}
+
+/** The usual remedy for different versions, to finish the upgrade, would stop this node from booting too. */
+export function withoutUpgrade(examined: ExaminedNode, incidents: readonly Incident[]): ExaminedNode {
+  const stuck = incidents.find(({ reason }) => reason === disabledFlags)?.node;
+  if (stuck === undefined) return examined;
+  const advice = lines(
+    `Upgrade no other node yet: ${stuck} cannot boot, because it was upgraded while a required feature flag was off.`,
+    `For the steps that bring it back: ${commandToType('doctor', [stuck])}`,
+  );
+  const revise = (item: DoctorItem) =>
+    item.name === 'version' && item.level === 'warning' ? { ...item, advice } : item;
+  return { ...examined, branches: examined.branches.map(({ title, items }) => ({ title, items: items.map(revise) })) };
 }
 
 /** Adds a branch if a running node has dead replicas, or cannot say. */

@@ -76,7 +76,9 @@ function parseLine(line: string, zone: string) {
   const whole = entries.map(({ text }) => text).join('\n');
   const prefixed = whole.replace(/^/gm, `2000-01-01 00:00:00.000000 [${entry.level}] <0.0.0> `);
   const crash = crashReasons(prefixed).find(({ kind }) => kind === 'crash');
-  const text = crash ? `crash: ${crash.text}` : shorten(hideInLog(whole, []).replace(/\s+/g, ' ').trim(), 400);
+  const text = crash
+    ? `crash: ${crash.text}`
+    : shorten(withoutData(hideInLog(whole, [])).replace(/\s+/g, ' ').trim(), 400);
   // The checks of clients report these, with their remedies.
   const single = `${entry.time} [${entry.level}] <0.0.0> ${whole.replaceAll('\n', '\x1f')}`;
   const isReported = parseRefusal(single, zone) !== undefined || parseDisconnect(single, zone) !== undefined;
@@ -85,6 +87,15 @@ function parseLine(line: string, zone: string) {
     { count: Number(count), time, level: entry.level, text, whole, isKnown, isAboutClient: isAboutClient(entry) },
   ];
 }
+
+/** Erlang prints the state, mailbox and arguments of a process. They may hold messages, or passwords without a key. */
+const withoutData = (text: string): string =>
+  text
+    .replace(
+      /^(?:\*\* (?:Last (?:message|event)|When [Ss]erver state)|\s*(?:[Oo]ffender|messages|dictionary):).*/ms,
+      '…',
+    )
+    .replace(/(\[\{\w+,\s*[\w']+,)\s*\[.*/s, '$1…');
 
 /** Entries of one kind differ in names, numbers and Erlang terms. */
 const shapeOf = (text: string): string =>

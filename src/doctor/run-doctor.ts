@@ -30,7 +30,7 @@ import { commandToType, lines } from '../text/advice.js';
 import { hideInReport } from '../text/hide-secrets.js';
 import { checkAlarmThreshold, checkBroker, checkTlsListeners } from './broker-branch.js';
 import { findHiddenCause } from './hidden-cause.js';
-import { withHiddenCause, withIncident, withoutCookieCopy, withReplicas } from './incident-branch.js';
+import { withHiddenCause, withIncident, withoutCookieCopy, withoutUpgrade, withReplicas } from './incident-branch.js';
 import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.js';
 import { checkRefusedClients } from './refused-clients.js';
 
@@ -129,8 +129,13 @@ export async function examine(
   ]);
   const givenUp = facts.filter((one) => isGivenUp(one, facts)).map(({ name }) => name);
   const isAlone = (node: string) => facts.some((one) => one.name === node && ownMembers(one).length === 1);
+  const incidents = facts.flatMap(({ name }) => diagnose(name, facts) ?? []);
   const diagnosed = examined.map((one) =>
-    withIncident(withoutCookieCopy(one, givenUp), diagnose(one.node, facts), isAlone(one.node)),
+    withIncident(
+      withoutUpgrade(withoutCookieCopy(one, givenUp), incidents),
+      diagnose(one.node, facts),
+      isAlone(one.node),
+    ),
   );
   const running = targets.filter((node) => inspected.get(node)?.machine.probe?.service === 'active');
   const isSound = (name: string) => diagnosed.some((one) => one.node === name && firstFailure(one) === undefined);

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { failure, firstFailure } from '../../src/checks/doctor-item.js';
+import { failure, firstFailure, warning } from '../../src/checks/doctor-item.js';
+import { disabledFlags } from '../../src/checks/facts/boot-failures.js';
 import { applicationStopped } from '../../src/diagnosis/down-texts.js';
-import { withIncident } from '../../src/doctor/incident-branch.js';
+import { withIncident, withoutUpgrade } from '../../src/doctor/incident-branch.js';
 import { judgeTimeouts } from '../../src/doctor/slow-consumers.js';
 import { fakeApi } from '../commands/fakes.js';
 
@@ -14,6 +15,17 @@ test.each([
 ])('after stop_app and a failure of %s, alone: %s, the first to fix is %s', (name, isAlone, first) => {
   const branches = [name, 'port'].map((one) => ({ title: one, items: [failure(one, 'fails')] }));
   expect(firstFailure(withIncident({ node, branches }, applicationStopped({ name: node }), isAlone))?.name).toBe(first);
+});
+
+test('the peer of a node that lacks a required feature flag is not told to finish the upgrade', () => {
+  const peer = {
+    node,
+    branches: [{ title: 'its peers', items: [warning('version', 'differs', 'finish the upgrade')] }],
+  };
+  const stopped = applicationStopped({ name: 'rabbit@mq1' });
+  expect(withoutUpgrade(peer, [stopped])).toEqual(peer);
+  const { branches } = withoutUpgrade(peer, [{ ...stopped, cause: 'boot-failure', reason: disabledFlags }]);
+  expect(branches[0]?.items[0]?.advice).toMatch(/^Upgrade no other node yet.*\n.*doctor rabbit@mq1$/);
 });
 
 const timeout = { vhost: 'shop', queue: 'a.b', user: 'app', limit: 1_800_000, times: [0] };

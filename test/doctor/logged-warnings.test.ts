@@ -70,6 +70,14 @@ test('hides secrets, and explains an error of the system', () => {
   expect(text).toContain('The broker repeats warnings');
 });
 
+test.each([
+  '** Generic server <0.9.0> terminating\n** Last message in was {publish,<<"hunter2">>}\n** Reason for termination ==\n** shutdown',
+  '    supervisor: {local,sup}\n    reason: reached_max_restart_intensity\n    offender: [{mfargs,{link,start,[<<"bob">>,<<"hunter2">>]}}]',
+  'login failed: {function_clause,\n  [{backend,check,\n    [<<"bob">>,<<"hunter2">>],[]}]}',
+])('shows no state and no arguments of a process (%#)', (entry) => {
+  expect(summary(logged(entry, 10, 'error'))).toEqual([expect.not.stringContaining('hunter2')]);
+});
+
 test('what a client chooses stays text on one line, and hides or advises nothing', () => {
   const words = [
     '\n',

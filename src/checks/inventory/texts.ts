@@ -57,6 +57,8 @@ function note(group: Group, problem: string, advice: string): Outcome {
 export const erlangText = (text: string): string =>
   /^[\w ./:@=-]*$/.test(text) ? `<<"${text}">>` : `base64:decode("${Buffer.from(text).toString('base64')}")`;
 
+export const memberMissing = 'while a member is missing, only the replicas of quorum queues are compared';
+
 const repair = (node: string) => commandToType('repair-node', [node]);
 const oneByOne = (group: Group) => group.length > 1 && 'health then prints the command for the next one.';
 const coordinator = '{rabbit_stream_coordinator, node()}';
@@ -159,8 +161,7 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       `runs, but does not vote in the metadata store Khepri: its state there is ${detail}`,
       `Stop no other node. To compare it with the other members: ${commandToType('metadata_store_status', [], { node })}`,
     ),
-  partial: (_, { node }) =>
-    notChecked(['inventory'], 'while a member is missing, only the replicas of quorum queues are compared', node),
+  partial: (_, { node }) => notChecked(['inventory'], memberMissing, node),
 };
 
 const formerText = (what: string, group: Group): string =>

@@ -8,6 +8,7 @@ import type { NamedNode } from '../facts/node-queries.js';
 import { viewFrom } from '../facts/views.js';
 import { type HealthFinding, joinNames, joinTexts, queueName, queueSubjects } from '../finding.js';
 import { checkDeadReplicas, takeInventory, withDeadReplicas } from '../inventory/inventory.js';
+import { memberMissing } from '../inventory/texts.js';
 import { compareClusterIds } from '../nodes/cluster-id.js';
 import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../nodes/lost-majority.js';
 import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.js';
@@ -214,10 +215,14 @@ export const inventory =
       const isApart = one.check === 'inventory' && one.cause === 'dead-replicas';
       return { ...asBlocker(one), level: isApart ? 'blocker' : 'warning' };
     });
-    // Other checks name what hinders the comparison, such as a node that is down and is being replaced.
+    // Other checks name a member that cannot be reached, and one that is down may be the one that is being replaced.
+    const unexplained = unread.filter(
+      ({ node, reason }) =>
+        reason !== memberMissing && members.some((one) => one.name === node && one.problems.length === 0),
+    );
     return toVerdicts(
       'inventory',
-      findings,
+      [...findings, ...unexplained.map(({ reason }) => notChecked(reason))],
       unread.length > 0 ? '' : 'what is declared runs, and nothing is left over',
     );
   };

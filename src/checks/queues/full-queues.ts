@@ -7,7 +7,12 @@ import { commandToType, lines } from '../../text/advice.js';
 import { totalOf } from '../facts/flows.js';
 import { formatNumber, joinTexts, type Outcome, outcome, queueName, queueSubjects } from '../finding.js';
 
-export const fullColumns = ['messages_ready', 'message_bytes_ready', 'message_stats.publish_details'];
+export const fullColumns = [
+  'messages_ready',
+  'message_bytes_ready',
+  'operator_policy',
+  'message_stats.publish_details',
+];
 
 export interface FullQueue {
   readonly queue: Queue;

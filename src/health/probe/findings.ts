@@ -38,7 +38,7 @@ function adviceFor({ step, error }: NonNullable<Trip['failure']>, node: string |
     step !== 'connect' &&
       types.join() === 'stream' &&
       'Streams replicate over ports of their own, by default 6000 to 6500. These must be open between all nodes.',
-    `To look for the cause: ${commandToType('doctor', node === undefined ? [] : [node])}`,
+    `doctor does not repeat the probe, but shows the errors in the broker's log: ${commandToType('doctor', node === undefined ? [] : [node])}`,
   );
 }
 

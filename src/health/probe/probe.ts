@@ -172,7 +172,8 @@ async function entrancesOf(
 ): Promise<readonly Entrance[]> {
   if (url !== undefined) return [{ url }];
   const indirect = nodes.filter(({ running, answers }) => hasOneUrl && running && !answers);
-  const reason = 'the node has no address of its own, so the message went through the address of the cluster';
+  const reason =
+    "this node was not probed, because it has no address of its own. The test message went to the cluster's address, which may lead to any node. This does not change the exit code";
   notChecked.push(...indirect.map(({ name }) => ({ check: 'probe' as const, node: name, reason })));
   const direct = await cluster.named(nodes.filter((node) => !indirect.includes(node)).map(({ name }) => name));
   return [...direct.map((through) => ({ through })), ...(indirect.length > 0 ? [{}] : [])];

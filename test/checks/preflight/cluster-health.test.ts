@@ -1,5 +1,12 @@
 import { expect, test, vi } from 'vitest';
-import { alarms, initialSync, leaders, metadataStore, vhosts } from '../../../src/checks/preflight/cluster-health.js';
+import {
+  alarms,
+  initialSync,
+  inventory,
+  leaders,
+  metadataStore,
+  vhosts,
+} from '../../../src/checks/preflight/cluster-health.js';
 import { Unavailable } from '../../../src/errors.js';
 import { failedCheck, member, restart, survey, three, verdictLines } from './surveys.js';
 
@@ -100,4 +107,14 @@ test.each([
   expect(verdictLines(await initialSync(surveyed, restart()))).toEqual([expect.stringMatching(/^ok/)]);
   expect(verdictLines(await metadataStore(surveyed, restart()))).toEqual([expect.stringMatching(verdict)]);
   expect(calls.map(({ mock }) => mock.calls.length)).toEqual([1, 1, 1]);
+});
+
+test('before a join, a node that gives no inventory is not checked, and blocks nothing', async () => {
+  const judge = async (stdout: string, code = 0) => {
+    const members = [member('rabbit@mq1', { tools: { eval: { code, stdout } } })];
+    return verdictLines(await inventory()(survey(members), restart()));
+  };
+  expect(await judge('replicas_asked\n')).toEqual([expect.stringMatching(/^ok/)]);
+  expect(await judge('partial AA== \nreplicas_asked\n')).toEqual([]);
+  expect(await judge('', 70)).toEqual([expect.stringMatching(/^warning: not checked: rabbit@mq1 does not report/)]);
 });

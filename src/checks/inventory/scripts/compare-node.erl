@@ -113,7 +113,7 @@ Confirm = fun Again(Found, End) ->
     false ->
       timer:sleep(250),
       Now = maps:from_list([{One, true} || One <- Look()]),
-      Again([One || One <- Found, maps:is_key(One, Now)], End)
+      Again([One || One <- Found, element(1, One) =:= partial orelse maps:is_key(One, Now)], End)
   end
 end,
 try
