@@ -100,12 +100,19 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       `The node was probably cut off during the deletion. Declaring such a queue again can fail, or bring deleted messages back.\nTo remove the replicas and keep their files: ${repair(node)}`,
     ),
   left_stream: (group, { node, name }) => {
-    const id = `binary_to_list(${erlangText(name)})`;
-    const deletion = `ra:process_command(${coordinator}, {delete_stream, ${id}, #{}}).`;
+    // The coordinator deletes every replica, and one node's metadata may be old. So no node may know the stream.
+    const deletion = [
+      `Id = ${erlangText(name)}, {All, []} = rpc:multicall(rabbit_amqqueue, list, []),`,
+      '[] = [{still_declared, amqqueue:get_name(Q)} || Qs <- All, Q <- Qs, #{name := N} <- [amqqueue:get_type_state(Q)], iolist_to_binary(N) =:= Id],',
+      `ra:process_command(${coordinator}, {delete_stream, binary_to_list(Id), #{}}).`,
+    ].join(' ');
     return note(
       group,
       `${node} still runs replicas of deleted streams, which use disk space: ${joinNames(group.map((one) => one.name))}`,
-      lines(`To delete the first with its messages: ${commandToType('eval', [deletion], { node })}`, oneByOne(group)),
+      lines(
+        `To delete the first with its messages, unless a node still lists it as declared: ${commandToType('eval', [deletion], { node })}`,
+        oneByOne(group),
+      ),
     );
   },
   left_queue: (group, { node }) =>

@@ -35,6 +35,11 @@ describe('the answers of the nodes', () => {
     expect(report).toMatchObject({ level: 'ok', notes: [{ problem: expect.stringContaining('rabbit@mq3') }] });
   });
 
+  test('advise to delete a stream only after all nodes have been asked for it', async () => {
+    const { notes } = await healthOf([{}, says(['left_stream', '\0__events_17'])], { diagnoses: true });
+    expect(notes?.[0]?.advice).toMatch(/rpc:multicall.*\[\] = .*still_declared.*delete_stream/);
+  });
+
   test.each([
     ['is drained', { tools: { eval: { code: 0, stdout: 'not_in_service\n' } } }],
     ['fails', { tools: { eval: { code: 70, stderr: 'Error: undef' } } }],
