@@ -27,7 +27,7 @@ it('asks the node tools of the others if the one URL leads to an empty node', as
 it.each([false, true])('advises no join if the others cannot be asked; --api-only: %s', async (apiOnly) => {
   const { findings } = await takeHealth(cluster({ silent }), { ...options, apiOnly });
   expect(findings.map(({ node }) => node)).toEqual([mq2, mq3]);
-  for (const { advice } of findings) expect(advice).toMatch(/^It is unknown(?!.*add-node)/s);
+  for (const { advice } of findings) expect(advice).toMatch(/^Either this node has not joined yet(?!.*add-node)/s);
 });
 
 it('asks the other configured nodes if -n names an empty node', async () => {
