@@ -21,7 +21,7 @@ const goals: readonly Goal[] = [
   { row: queues, ours: 'standalone', against: 'rabbitmqctl', time: 'wall', atMost: 0.5 },
   { row: queues, ours: 'standalone', against: 'rabbitmqadmin', time: 'wall', atMost: 1 },
   { row: table, ours: 'terminal', against: 'pipe', time: 'processor', atMost: 3 },
-  { row: '`rolling-restart`', ours: 'npm', against: 'bare steps', time: 'wall', atMost: 1.3 },
+  { row: '`rolling-restart`', ours: 'npm', against: 'bare steps', time: 'wall', atMost: 1.15 },
 ];
 
 export const hasGoal = (name: string): boolean => goals.some(({ row }) => row === name);
