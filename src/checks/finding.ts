@@ -201,7 +201,7 @@ export interface NotChecked {
 
 /** A remark of `health` that changes neither its level nor its exit code. */
 export interface HealthNote extends Finding<'ok'> {
-  readonly check: CheckName | 'policies' | 'unreplicated';
+  readonly check: CheckName | 'policies' | 'unreplicated' | 'refused';
   readonly advice: string;
 }
 

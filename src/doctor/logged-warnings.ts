@@ -45,6 +45,7 @@ export function withWarnings(
   const away = symptoms.flatMap(({ check, level, node }) =>
     level === 'critical' && ['running', 'reach', 'partitions', 'members'].includes(check) ? (node ?? []) : [],
   );
+  const firstSound = examined.find(({ node }) => !failing.includes(node))?.node;
   return examined.map(({ node, branches }) => {
     const { groups, items: gaps = [] } = logs.get(node) ?? {};
     const own = asked.filter((one) => (one.node ?? node) === node || explaining(one).includes(node));
@@ -72,6 +73,17 @@ export function withWarnings(
         return [
           say(`doctor found no cause on this node. Look at ${suspects.join(', ')} first, where a check has failed.`),
         ];
+      if (symptom.node === undefined && node !== firstSound)
+        return [warning(symptom.check, `concerns the whole cluster: see the report on ${firstSound}`)];
+      const related = symptoms.filter((other) => !asked.includes(other) && sharesQueue(symptom, other));
+      if (related.length > 0)
+        return [
+          say(
+            lines(...related.map((other) => `This may be related (${other.check}): ${other.problem}`)),
+            ...related.map((other) => other.advice),
+            ...advice,
+          ),
+        ];
       return [
         say(
           `doctor found no cause${groups === undefined ? ', but did not read the log' : ' on this node or in its log'}.`,
@@ -95,17 +107,27 @@ export function withWarnings(
   });
 }
 
+const sharesQueue = ({ objects = [] }: Symptom, other: Symptom): boolean =>
+  objects
+    .slice(0, 50)
+    .some(({ kind, vhost, name }) =>
+      other.objects?.some((one) => kind === 'queue' && one.kind === kind && one.vhost === vhost && one.name === name),
+    );
+
 export const symptomsTitle = 'what health reports';
 const mostShown = 8;
 
-/** The excerpt of the latest errors leaves out those that a group shows. */
+/** The excerpt of the latest errors leaves out those that a group shows, and has each kind of the others once. */
 function withoutRepeats(item: DoctorItem, groups: readonly LogGroup[]): readonly DoctorItem[] {
   const [heading, ...errors] = item.problem.split('\n');
   if (item.name !== 'log' || item.level !== 'warning' || errors.length === 0) return [item];
   const others = errors.filter((line) => !groups.some(({ text }) => text.startsWith(line.slice(20, 220))));
-  return [
-    { ...item, problem: others.length > 0 ? lines(heading, ...others) : 'recent errors, which are listed below' },
-  ];
+  const shapeOf = (line: string) => line.replace(/\d+/g, '');
+  const kinds = [...new Map(others.map((line) => [shapeOf(line), line]))].map(([shape, last]) => {
+    const count = others.filter((line) => shapeOf(line) === shape).length;
+    return count === 1 ? last : `at least ${count} times, last at ${last}`;
+  });
+  return [{ ...item, problem: others.length > 0 ? lines(heading, ...kinds) : 'recent errors, which are listed below' }];
 }
 
 /** Returns the group with its latest entry that names one of the objects, or nothing. */
@@ -156,6 +178,7 @@ function meanings(groups: readonly LogGroup[]): readonly string[] {
   const unexplained = texts.filter((text) => !streamPorts.test(text));
   return [
     ...(unexplained.length < texts.length ? [streamAdvice] : []),
+    ...(texts.some((text) => damagedSegment.test(text)) ? [segmentAdvice()] : []),
     ...systemErrors.flatMap(([pattern, meaning]) => {
       const name = unexplained.map((text) => new RegExp(`\\b(?:${pattern})\\b`).exec(text)?.[0]).find(Boolean);
       return name === undefined ? [] : [`${name} means that ${meaning}`];
@@ -166,6 +189,14 @@ function meanings(groups: readonly LogGroup[]): readonly string[] {
 const streamPorts = /could not connect (?:osiris to )?replica|connection_refused.*osiris_replica/;
 const streamAdvice =
   'Streams replicate over their own TCP ports, by default 6000 to 6500 (stream.replication.port_range). Open these between all nodes, in both directions, and check that each node resolves the host names of the others.';
+
+const damagedSegment = /ra_log_segment_(?:unexpected_eof|crc_check_failure)|\{badmatch,eof\}, \[\{ra_log_segment,/;
+const segmentAdvice = () =>
+  lines(
+    'A segment file of a quorum queue on this node is damaged, so its messages cannot be read. It is the queue whose consumers are disconnected.',
+    `If another node has a sound replica, remove this one, and add it again with add_member: ${commandToType('delete_member', ['QUEUE', 'NODE'], { vhost: 'VHOST' })}`,
+    `If all replicas are damaged, delete the queue with its messages, and declare it again: ${commandToType('delete_queue', ['QUEUE'], { vhost: 'VHOST' })}`,
+  );
 
 const systemErrors = [
   ['econnrefused', 'nothing listens at that address. Start the service there, or correct the host and port.'],

@@ -274,14 +274,16 @@ function treeOf(examined: ExaminedNode, paint: Paint): string {
   const symptoms = new Set(
     examined.branches.find(({ title }) => title === symptomsTitle)?.items.map(({ name }) => name),
   );
-  const warns = examined.branches.some(({ items }) =>
-    items.some(({ name, level }) => name === 'warnings' && level === 'warning'),
-  );
+  const warned = examined.branches
+    .flatMap(({ items }) => items)
+    .filter(({ name, level }) => level === 'warning' && !unknown.includes(name))
+    .map(({ name, label = name }) => visible(label));
+  const warns = warned.length > 0;
   const gaps = unknown.length === 0 ? '' : `Not checked: ${unknown.join(', ')}. `;
   const result =
     symptoms.size > 0
       ? `${gaps}Not resolved: what health reports above (${[...symptoms].join(', ')}).`
-      : `${gaps}No ${gaps && 'other '}check failed.${warns ? ' The broker repeats warnings or errors: read them above.' : ''}`;
+      : `${gaps}No ${gaps && 'other '}check failed.${warns ? ` Read the lines marked ! above: ${[...new Set(warned)].join(', ')}.` : ''}`;
   const passed = paint(`  ${result}`, gaps || warns || symptoms.size > 0 ? 'active' : 'good');
   const verdict =
     first === undefined

@@ -18,6 +18,7 @@ import type { Result } from '../format/result.js';
 import { visibleJson, visibleLines } from '../format/visible.js';
 import { hideInReport } from '../text/hide-secrets.js';
 import { nearest } from '../text/nearest.js';
+import { findRefused } from './refused.js';
 import { type HealthReport, reportJson } from './report.js';
 import { findingsText, nagiosLine, reportText } from './report-text.js';
 import { type HealthOptions, takeHealth } from './take-health.js';
@@ -70,7 +71,7 @@ export function runHealth(context: HealthContext): Result {
       const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue });
       const report = await (flags.probe ? (await import('./probe/probe.js')).checkAndProbe(context, check) : check());
       const noted = unreplicated.addNote(report, options.skip);
-      const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options.skip, inUse) });
+      const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, inUse) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json')
         await print(visibleJson(JSON.stringify(reportJson(await withNotes()), null, 2)));
@@ -84,16 +85,25 @@ export function runHealth(context: HealthContext): Result {
   };
 }
 
-/** A critical cluster may let further requests hang, so its policies are not compared. */
+/** A critical cluster may let further requests hang, so its policies and logs are not read. */
 async function notesOf(
-  { api }: Cluster,
-  { level, nodes, notes }: HealthReport,
-  skip: readonly string[],
+  cluster: Cluster,
+  { level, nodes, notes, notChecked }: HealthReport,
+  { skip, apiOnly }: HealthOptions,
   inUse: ReadonlySet<string>,
 ) {
   const version = nodes.find((node) => node.version !== undefined)?.version;
-  if (level === 'critical' || version === undefined || skip.includes('policies')) return notes;
-  return [...(notes ?? []), ...hideInReport(await findPolicyTies(api, version, inUse))];
+  if (level === 'critical' || version === undefined) return notes;
+  // The logs share the login of the check of clocks, and must not cause one by themselves.
+  const skipsLogs = [...skip, ...notChecked.map(({ check }) => check)].some((one) =>
+    ['clock', 'refused'].includes(one),
+  );
+  const logging = apiOnly || skipsLogs ? [] : nodes.filter(({ answers }) => answers).map(({ name }) => name);
+  const more = await Promise.all([
+    skip.includes('policies') ? [] : findPolicyTies(cluster.api, version, inUse),
+    logging.length === 0 ? [] : cluster.named(logging).then(findRefused),
+  ]);
+  return [...(notes ?? []), ...hideInReport(more.flat())];
 }
 
 function repeatedly(context: HealthContext, checks: HealthOptions, every: number): Result {
@@ -132,8 +142,12 @@ export function configuredOptions(settings: Settings): HealthOptions {
 export async function findSymptoms({ cluster, settings }: Pick<HealthContext, 'cluster' | 'settings'>) {
   const options = configuredOptions(settings);
   const skip = [...options.skip, 'clock', 'certificates', 'feature-flags', 'deprecated-features', 'unroutable'];
-  const { findings, notes = [] } = await takeHealth(cluster, { ...options, skip });
-  return [...findings, ...notes];
+  const inUse = new Set<string>();
+  const report = await takeHealth(cluster, { ...options, skip, onQueue: (queue) => markPolicies(inUse, queue) });
+  const found = [...report.findings, ...(report.notes ?? [])];
+  // Policies can explain only what is found about a queue.
+  if (!found.some(({ objects }) => objects?.[0]?.kind === 'queue')) return found;
+  return [...report.findings, ...((await notesOf(cluster, report, { ...options, skip }, inUse)) ?? [])];
 }
 
 interface CheckChoice {
@@ -160,7 +174,7 @@ function skippedBy({ settings, flags }: CheckChoice): readonly string[] {
   throw new ConfigError(`${settings.health.skip?.origin}: there is no check ${wrong}`, { hint });
 }
 
-const skippable: readonly string[] = [...checkNames, 'policies', 'unreplicated'];
+const skippable: readonly string[] = [...checkNames, 'policies', 'unreplicated', 'refused'];
 
 function suggestion(wrong: string): string {
   const likely = nearest(wrong, skippable);

@@ -67,7 +67,7 @@ test('hides secrets, and explains an error of the system', () => {
   );
   expect(text).toMatch(/3 times, last 8 s ago.*\n.*nxdomain means/);
   expect(text).not.toContain('hunter2');
-  expect(text).toContain('The broker repeats warnings');
+  expect(text).toContain('Read the lines marked ! above: warnings.');
 });
 
 test.each([
@@ -142,4 +142,26 @@ test('epoch times become dates, and their entries can be about clients', () => {
     '1799101834 [error] <0.1.0> HTTP access denied: x\n{"time":1799101834,"msg":"HTTP access denied: x"}',
   );
   expect(entries.map(isAboutClient)).toEqual([true, true]);
+});
+
+test('a finding about the cluster is shown once, with what else is known about its queue', () => {
+  const nodes = ['rabbit@a', 'rabbit@b'].map((node) => ({ node, branches: [] }));
+  const tie: Symptom = { ...symptom, check: 'policies', level: 'ok', problem: 'x, y tie', advice: 'Merge them.' };
+  const text = treeText(withWarnings(nodes, new Map(), [symptom, tie], now), false);
+  expect(text.match(/lose their majority|x, y tie|see the report on rabbit@a|no cause/g)).toHaveLength(3);
+  expect(text).not.toContain('no cause');
+});
+
+test('equal errors in the excerpt are one line, and the verdict names the warning', () => {
+  const problem = `recent errors:${[1, 2, 3].map((at) => `\n2030-01-01 11:59:0${at} <0.${at}.0> refused`).join('')}`;
+  const branches = [{ title: 'its machine', items: [{ name: 'log', level: 'warning', problem } as const] }];
+  const text = treeText(withWarnings([{ node: 'rabbit@a', branches }], new Map(), [], now), false);
+  expect(text).toMatch(
+    /errors:\n +at least 3 times, last at 2030-01-01 11:59:03 .*\n.*Read the lines marked ! above: log\.$/,
+  );
+});
+
+test('explains a damaged segment', () => {
+  const entry = "Non-AMQP exit reason '{{badmatch,eof},\n  [{ra_log_segment,prepare_cache,3,\n [{line,385}]}]}'";
+  expect(doctor([9, 8, 7].map((ago) => logged(entry, ago)).join(''))).toContain('segment file of a quorum queue');
 });

@@ -1,10 +1,11 @@
 import { consumerItems } from '../../api/connections.js';
+import type { ManagementApi } from '../../api/management-api.js';
 import { getNodeWithMemory } from '../../api/nodes.js';
 import { type Queue, queueItems } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { collectItems } from '../../async/items.js';
 import { memoryCategories } from '../../status/node-status.js';
-import { lines } from '../../text/advice.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { megabytes } from '../../text/quantities.js';
 import { connectionsOf, isBlocked, ownerOf } from '../facts/connections.js';
 import { statisticsOff } from '../facts/missing-data.js';
@@ -33,7 +34,7 @@ export async function withAlarmDetails(finding: HealthFinding, snapshot: Snapsho
 async function describeMemory({ node: { api }, overview }: AnsweringNode, node: string): Promise<readonly string[]> {
   const [{ memory }, queues] = await Promise.all([
     getNodeWithMemory(api, node),
-    collectItems(queueItems(api, undefined, ['node', 'memory', 'messages'])),
+    collectItems(queueItems(api, undefined, ['node', 'memory', 'messages', 'message_bytes_unacknowledged'])),
   ]);
   const parts = memoryCategories(asRecord(memory))
     .slice(0, 4)
@@ -50,10 +51,30 @@ async function describeMemory({ node: { api }, overview }: AnsweringNode, node: 
       (queue) =>
         `${queueName(queue.vhost, queue.name)} (${megabytes(sizeOf(queue), Math.round)}, length ${formatNumber(queue.messages ?? 0)})`,
     );
+  const [holder] = queues
+    .filter((queue) => queue.node === node && heldBytes(queue) >= 1e7)
+    .toSorted((a, b) => heldBytes(b) - heldBytes(a));
   return [
     ...(parts.length === 0 ? [] : [`The largest parts of the memory of ${node}: ${parts.join(', ')}`]),
     ...(largest.length === 0 ? [] : [`The largest queues on ${node}: ${largest.join(', ')}`]),
+    ...(holder === undefined ? [] : await describeHolders(api, holder)),
     `Each queue, connection and channel takes memory, even if idle. In the cluster: ${counts.join(', ')}`,
+  ];
+}
+
+const heldBytes = (queue: Queue): number => Number(queue.message_bytes_unacknowledged ?? 0);
+
+/** The `memory` of a queue omits the bodies of its messages. */
+async function describeHolders(api: ManagementApi, queue: Queue): Promise<readonly string[]> {
+  const columns = ['queue', 'ack_required', 'prefetch_count', 'channel_details'];
+  const unlimited = (await collectItems(consumerItems(api, queue.vhost, columns))).find(
+    (one) => one.queue?.name === queue.name && one.ack_required && !one.prefetch_count,
+  )?.channel_details;
+  const held = `Consumers of ${queueName(queue.vhost, queue.name)} have not acknowledged ${megabytes(heldBytes(queue), Math.round)} of messages.`;
+  if (unlimited?.connection_name === undefined) return [held];
+  return [
+    `${held} A consumer of user ${unlimited.user} has no prefetch limit: give it one (basic.qos), and let it acknowledge.`,
+    `Closing its connection requeues the messages, and deletes its exclusive and auto-delete queues: ${commandToType('close_connection', [unlimited.connection_name, 'stuck'])}`,
   ];
 }
 

@@ -7,6 +7,7 @@ import type { Queue } from '../../api/queues.js';
 import { asRecord, expectList, expectObject, rateOf } from '../../api/shapes.js';
 import { NotFound } from '../../errors.js';
 import { exactPatterns } from '../../queues/quorum/policies.js';
+import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { lengthLimitsOf } from '../../queues/rules/room.js';
 import { commandToType, lines } from '../../text/advice.js';
@@ -31,15 +32,16 @@ import {
 } from '../finding.js';
 import { asFull, type FullQueue, fullColumns, fullOutcome } from './full-queues.js';
 import { heldColumns, heldIn, judgeHeld } from './held-messages.js';
+import { judgeOwnerless } from './ownerless-messages.js';
 
 const { taken } = flowCounters;
 
 // All of `message_stats` would double the size of the list.
 const growthColumns = [
   ...['consumers', 'arguments', 'effective_policy_definition'],
-  ...['messages_details', 'message_stats.deliver_get_details'],
+  ...['messages_details', 'message_stats.deliver_get_details', 'message_stats.ack_details'],
 ];
-const dropColumns = [...taken, 'publish', 'publish_details', 'deliver_get', 'redeliver'].map(
+const dropColumns = [...taken, 'publish', 'publish_details', 'deliver_get', 'redeliver', 'redeliver_details'].map(
   (name) => `message_stats.${name}`,
 );
 
@@ -62,6 +64,7 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
   const unconsumed: Queue[] = [];
   const unknown: Queue[] = [];
   const held: Queue[] = [];
+  const holding: Queue[] = [];
   const full: FullQueue[] = [];
   return {
     columns: [...growthColumns, ...heldColumns, ...fullColumns, ...(wantsDrops ? dropColumns : [])],
@@ -72,6 +75,7 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
         return;
       }
       if (heldIn(queue) > 0) held.push(queue);
+      if (totalOf(queue, 'messages_unacknowledged') > 0) holding.push(queue);
       const filled = asFull(queue, version);
       full.push(...filled);
       const policy = asRecord(queue.effective_policy_definition);
@@ -94,7 +98,11 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
       if (statisticsModeOf(overview) !== 'rates') return notChecked(checks, whyNoRates(overview));
       const reason = `unknown for ${joinQueueNames(unknown)}, because ${queueWithoutStatistics}`;
       return mergeOutcomes([
-        ...(await Promise.all([judgeSuspects(node.api, suspects, limits), judgeHeld(node.api, held)])),
+        ...(await Promise.all([
+          judgeSuspects(node.api, suspects, limits),
+          judgeHeld(node.api, held),
+          judgeOwnerless(node.api, holding),
+        ])),
         fullOutcome(full),
         unconsumedOutcome(unconsumed, limits),
         notChecked(unknown.length === 0 ? [] : checks, reason),
@@ -112,12 +120,16 @@ const unaccounted = (queue: Queue, measure: (counters: unknown, name: string) =>
 
 const presentRate = (counters: unknown, name: string): number => rateOf(counters, name) ?? 0;
 
+/** A message that is delivered again and again leaves the queue only once. */
+const leavingRate = (stats: unknown): number =>
+  Math.max(presentRate(stats, 'ack'), presentRate(stats, 'deliver_get') - presentRate(stats, 'redeliver'));
+
 const presentLoss = ({ message_stats: stats, messages_details: growth }: Queue): number =>
-  presentRate(stats, 'publish') - presentRate(stats, 'deliver_get') - Number(asRecord(growth).rate ?? 0);
+  presentRate(stats, 'publish') - leavingRate(stats) - Number(asRecord(growth).rate ?? 0);
 
 /** The length of a queue is sampled up to 5 s later than its counters, so this many messages may only seem to be missing. */
 const lagOf = ({ message_stats: stats }: Queue): number =>
-  7.5 * Math.max(presentRate(stats, 'publish'), presentRate(stats, 'deliver_get'));
+  7.5 * Math.max(presentRate(stats, 'publish'), leavingRate(stats));
 
 function causesOfDrops(queue: Queue, version: string): readonly string[] {
   const policy = asRecord(queue.effective_policy_definition);
@@ -175,12 +187,25 @@ async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits
     problem: `queues without a dead letter queue have dropped messages ${recently}: ${shown}`,
     advice: lines(
       worst.causes.length > 0
-        ? 'Purged and rejected messages count too. Add consumers, or raise the limit.'
+        ? limitAdvice(worst)
         : 'Check whether consumers reject messages without requeueing them, or publishers set the property expiration. Messages that consumers of AMQP 1.0 or MQTT take count too.',
       keepAdvice(worst.queue, worst.deadLetterExchange),
     ),
   });
   return mergeOutcomes([note, gap]);
+}
+
+function limitAdvice({ queue, causes }: Suspect): string {
+  const general = 'Purged and rejected messages count too. Add consumers, or raise the limit.';
+  if (!causes.some((cause) => cause.startsWith('delivery-limit'))) return general;
+  const own = queue.arguments?.['x-delivery-limit'] !== undefined || queue.operator_policy;
+  return lines(
+    causes.length > 1 && general,
+    "A quorum queue drops a message that consumers return more often than its delivery-limit, which is 20 by default from RabbitMQ 4.0 on. Look for the error in the consumer's log.",
+    own
+      ? `See what sets the limit: ${commandToType('describe-queue', [queue.name ?? ''], { vhost: queue.vhost })}`
+      : `If messages need more attempts, raise the limit: ${policyCommand(queue, 'delivery-limit', 'delivery-limit', highDeliveryLimit)}`,
+  );
 }
 
 async function recentDrops(api: ManagementApi, { queue, causes, deadLetterExchange }: Suspect): Promise<number> {
@@ -214,21 +239,25 @@ async function hasBinding(api: ManagementApi, vhost: string, exchange: string): 
 }
 
 /** Says how to keep what a queue drops. `exchange` is its dead letter exchange, if that leads to no queue. */
-export function keepAdvice({ vhost, name = '', policy }: Queue, exchange?: string): string {
+export function keepAdvice(queue: Queue, exchange?: string): string {
+  const { vhost } = queue;
   if (exchange !== undefined)
     return lines(
       `To keep them, declare the exchange if it is missing: ${commandToType('declare_exchange', [exchange], { vhost, type: 'fanout' })}`,
       `Then bind a queue: ${commandToType('declare_binding', [], { vhost, source: exchange, destination: 'QUEUE' })}`,
     );
-  const definition = printJson({ 'dead-letter-exchange': 'EXCHANGE' });
+  return `To keep them, name an exchange that has a queue: ${policyCommand(queue, 'dead-letters', 'dead-letter-exchange', 'EXCHANGE')}`;
+}
+
+function policyCommand({ vhost, name = '', policy }: Queue, suffix: string, key: string, value: string | number) {
+  const definition = printJson({ [key]: value });
   // A second policy would replace the present one.
-  const command = policy
-    ? commandToType('update_policy', [policy], { vhost, set: 'dead-letter-exchange=EXCHANGE' })
-    : commandToType('set_policy', [`${name}-dead-letters`, exactPatterns([name])[0]?.pattern ?? '', definition], {
+  return policy
+    ? commandToType('update_policy', [policy], { vhost, set: `${key}=${value}` })
+    : commandToType('set_policy', [`${name}-${suffix}`, exactPatterns([name])[0]?.pattern ?? '', definition], {
         vhost,
         'apply-to': 'queues',
       });
-  return `To keep them, name an exchange that has a queue: ${command}`;
 }
 
 function unconsumedOutcome(queues: readonly Queue[], limits: Thresholds): Outcome {

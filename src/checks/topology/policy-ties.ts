@@ -1,10 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.js';
 import { type Queue, queueItems } from '../../api/queues.js';
 import { exchangeItems } from '../../api/topology.js';
 import { CliError, Interrupted, NotOverHttp } from '../../errors.js';
 import { type PolicyTarget, patternMatches, policiesThatMatch } from '../../queues/policies.js';
-import { commandToType } from '../../text/advice.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { type HealthNote, joinNames, queueName, type Subject } from '../finding.js';
 import { type IdlePolicy, idleNotes, visitIdle } from './idle-policies.js';
 
@@ -16,8 +17,11 @@ export const noteNames = (objects: readonly Subject[]): readonly string[] =>
 interface Rivals {
   readonly kind: PolicyKind;
   readonly policies: readonly Policy[];
-  /** The objects by the policies that share the highest priority for them. */
-  readonly ties: Map<string, { readonly tied: readonly Policy[]; readonly objects: Subject[] }>;
+  /** The objects by the policies that share the highest priority for them, and by the one that applies. */
+  readonly ties: Map<
+    string,
+    { readonly tied: readonly Policy[]; readonly objects: Subject[]; readonly applied: string | undefined }
+  >;
 }
 
 /**
@@ -47,7 +51,7 @@ async function comparePolicies(
   const { rivals, idle } = await suspectsByVhost(api, inUse);
   if (rivals.size + idle.size === 0) return [];
   const unknown = new Set<Subject>();
-  const visit = (vhost: string, target: PolicyTarget) => {
+  const visit = (vhost: string, target: PolicyTarget, has: { policy?: unknown; operator_policy?: unknown }) => {
     const isQueue = target.queueType !== undefined;
     const object = { kind: isQueue ? 'queue' : 'exchange', vhost, name: target.name } as const;
     if (target.name !== '') visitIdle(idle.get(vhost) ?? new Set(), target, version);
@@ -56,19 +60,22 @@ async function comparePolicies(
       const tied = highest(policies, target, version);
       if (tied === undefined) unknown.add(object);
       if (tied === undefined || tied.length < 2) continue;
-      const key = JSON.stringify(tied.map((policy) => policy.name));
-      const tie = ties.get(key) ?? { tied, objects: [] };
+      const applied = tied.find(({ name }) => name === (kind === 'policies' ? has.policy : has.operator_policy))?.name;
+      const key = JSON.stringify([applied, ...tied.map((policy) => policy.name)]);
+      const tie = ties.get(key) ?? { tied, objects: [], applied };
       tie.objects.push(object);
       ties.set(key, tie);
     }
   };
-  for await (const queues of queueItems(api, undefined, ['type']))
-    for (const { vhost = '', name = '', type = '' } of queues) visit(vhost, { name, queueType: type });
-  for await (const exchanges of exchangeItems(api, undefined, ['name']))
-    for (const { vhost = '', name = '' } of exchanges) visit(vhost, { name });
+  for await (const queues of queueItems(api, undefined, ['type', 'policy', 'operator_policy']))
+    for (const { vhost = '', name = '', type = '', ...has } of queues) visit(vhost, { name, queueType: type }, has);
+  for await (const exchanges of exchangeItems(api, undefined, ['name', 'policy']))
+    for (const { vhost = '', name = '', policy } of exchanges) visit(vhost, { name }, { policy });
   const notes = [...rivals.values()]
     .flat()
-    .flatMap(({ kind, ties }) => [...ties.values()].map(({ tied, objects }) => tieNote(kind, tied, objects)));
+    .flatMap(({ kind, ties }) =>
+      [...ties.values()].map(({ tied, objects, applied }) => tieNote(kind, tied, objects, applied)),
+    );
   const unused = idleNotes([...idle.values()].flatMap((some) => [...some]));
   return [...notes, ...unused, ...(unknown.size === 0 ? [] : [unknownNote([...unknown])])];
 }
@@ -115,18 +122,30 @@ function highest(policies: readonly Policy[], target: PolicyTarget, version: str
   }
 }
 
-function tieNote(kind: PolicyKind, tied: readonly Policy[], objects: readonly Subject[]): HealthNote {
+function tieNote(kind: PolicyKind, tied: readonly Policy[], objects: readonly Subject[], applied?: string): HealthNote {
   const policies = tied.map(({ name = '' }) => name).toSorted();
   const { vhost, priority = 0 } = tied[0] ?? {};
-  const [first = ''] = policies;
   const operator = kind === 'operator-policies';
-  const raise = commandToType('update_policy', [first], { vhost, operator, priority: String(priority + 1) });
+  const raise = (name: string) =>
+    `To prefer ${name}: ${commandToType('update_policy', [name], { vhost, operator, priority: String(priority + 1) })}`;
+  const inForce = tied.find(({ name }) => name === applied)?.definition ?? {};
+  const losses = tied.flatMap(({ name, definition = {} }) => {
+    const lost = Object.entries(definition).filter(([key, value]) => !isDeepStrictEqual(value, inForce[key]));
+    return lost.length === 0
+      ? []
+      : [`These keys of ${name} have no effect there: ${lost.map(([key]) => key).join(', ')}.`];
+  });
   return {
     check: 'policies',
     level: 'ok',
     objects,
     problem: `the ${operator ? 'operator ' : ''}policies ${joinNames(policies)} have priority ${priority} and match ${joinNames(noteNames(objects))}`,
-    advice: `Only one of them applies, and RabbitMQ does not define which. Merge them, or prefer one: ${raise}`,
+    advice: lines(
+      'Only one of them applies, and RabbitMQ does not define which.',
+      applied !== undefined && [`At present, ${applied} applies.`, ...losses].join(' '),
+      'Merge them, or raise the priority of the one that you want. It then wins wherever its pattern matches.',
+      ...policies.slice(0, 5).map(raise),
+    ),
   };
 }
 

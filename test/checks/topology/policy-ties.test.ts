@@ -14,11 +14,12 @@ async function tiesOf(
   operatorPolicies: readonly object[] = [],
   seen: Seen[] = [],
   used = ['x', 'y', 'z'],
+  applied = '',
 ) {
   const answers = {
     ...{ 'GET policies': policies, 'GET operator-policies': operatorPolicies },
-    'GET queues': ['a1', 'b'].map((name) => ({ vhost: '/', name, type: 'classic' })),
-    'GET exchanges': ['', 'a2'].map((name) => ({ vhost: '/', name })),
+    'GET queues': ['a1', 'b'].map((name) => ({ vhost: '/', name, type: 'classic', policy: applied })),
+    'GET exchanges': ['', 'a2'].map((name) => ({ vhost: '/', name, policy: applied })),
   };
   const inUse = new Set<string>();
   for (const vhost of ['/', 'shop'])
@@ -33,6 +34,14 @@ it('names the policies and all their common objects once', async () => {
       advice: expect.stringContaining('rabbitctl update_policy --priority 1 x'),
     },
   ]);
+});
+
+it('says which policy applies and what is lost, and prefers neither', async () => {
+  const retry = policy('y', { definition: { 'max-length': 1, 'message-ttl': 5 } });
+  const [note] = await tiesOf([policy('x'), retry], [], [], undefined, 'x');
+  expect(note).toMatchObject({
+    advice: expect.stringMatching(/x applies\. These keys of y have no effect there: message-ttl\..*1 x\n.*1 y$/s),
+  });
 });
 
 it.each([
