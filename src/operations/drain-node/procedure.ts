@@ -41,6 +41,7 @@ import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/
 import { release } from '../../runs/steps/after-nodes.js';
 import { drain, revive, verifyDrain } from '../../runs/steps/drain.js';
 import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
+import { reportInventory } from '../../runs/steps/report-inventory.js';
 import { moveLeaders } from '../../runs/steps/stream-leaders.js';
 import { commandToType } from '../../text/advice.js';
 
@@ -109,7 +110,13 @@ export const drainNode: Procedure = {
   before: async () => {},
   takeTurn: turnRunner(drainTurn),
   after: async (engine, progress) => {
-    await runClusterState(engine, 'verify', (timeout) => awaitSeenAsDrained(engine, timeout, progress));
+    await runClusterState(engine, 'verify', async (timeout) => {
+      await awaitSeenAsDrained(engine, timeout, progress);
+      await reportInventory(
+        engine,
+        engine.plan.nodes.map(({ name }) => name),
+      );
+    });
     await runClusterState(engine, 'release', (timeout) => withTimeLimit(engine.clock, timeout, release(engine)));
   },
   nodeStatus: async ({ node, member, drained }) => {

@@ -2,6 +2,7 @@ import { notChecked, toVerdicts } from '../../checks/preflight/verdict.js';
 import { asUnknown } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { saveNotes } from '../../runs/steps/application-notes.js';
+import { reportInventory } from '../../runs/steps/report-inventory.js';
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
 import { refusalReminder } from './plan/client-checks.js';
 import { directionOf, type Migration } from './plan/record.js';
@@ -29,6 +30,7 @@ export async function watchAfterMigration(engine: Engine, migration: Migration):
     saveNotes(engine, { ...notes, expected: remaining, lockOuts: [{ vhost: closed }] });
   }
   await watchApplications(engine);
+  await reportInventory(engine);
   if (way !== 'return' && command === undefined) await remindOfRedeclarations(engine, [into]);
 }
 

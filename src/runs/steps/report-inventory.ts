@@ -8,9 +8,10 @@ import { verdictEvent } from '../records/event.js';
 
 /**
  * Warns about what is declared and does not run, or runs and is not declared. It never pauses: the fault may be older
- * than the run, and the lock of a paused run would hinder its remedy.
+ * than the run, and the lock of a paused run would hinder its remedy. The nodes that the run leaves `drained` are not
+ * asked.
  */
-export async function reportInventory(engine: Engine): Promise<void> {
+export async function reportInventory(engine: Engine, drained: readonly string[] = []): Promise<void> {
   const { clock, signal, stopwatch, members, outsiders } = engine;
   const sleep = (ms: number) => clock.sleep(ms, signal);
   const look = async () => {
@@ -21,8 +22,9 @@ export async function reportInventory(engine: Engine): Promise<void> {
     const listed = new Set(
       nodes.flatMap(({ view = [] }) => view.flatMap(({ name, running }) => (running ? name : []))),
     );
+    const asked = [...members, ...outsiders.filter(({ name }) => listed.has(name))];
     const [onNodes, ...links] = await Promise.all([
-      takeInventory([...members, ...outsiders.filter(({ name }) => listed.has(name))]),
+      takeInventory(asked.filter(({ name }) => !drained.includes(name))),
       checkShovels({ nodes, sleep }),
       checkFederation({ nodes, sleep }),
     ]);
