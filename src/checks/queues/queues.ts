@@ -38,6 +38,7 @@ import {
 } from './mirrors.js';
 import { flowWatcher } from './queue-flow.js';
 import { type CriticalQueue, queuesInAnswer } from './quorum.js';
+import { stillThere } from './second-look.js';
 import { stuckChecks } from './stuck-texts.js';
 import { type Doubt, type Doubts, stuckWatcher } from './stuck-work.js';
 
@@ -53,7 +54,15 @@ export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
     const queues = (await withoutElectedLeader({ node, name })) ?? [];
     return queues.length === 0 ? [] : [leaderlessFinding(queues)];
   });
-  return mergeLeaderless(mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected])));
+  const all = mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected]));
+  const leaderless = all.found.flatMap(({ check, objects = [] }) => (check === 'leaders' ? objects : []));
+  const lasting = await stillThere(snapshot, leaderless, async (member) => {
+    const again: QueueId[] = [...((await withoutElectedLeader(member)) ?? [])];
+    await scanQueues(member, true, ({ queue }) => void (isLeaderless(queue) && again.push(queue)));
+    return again;
+  });
+  const rest = all.found.filter(({ check, objects }) => check !== 'leaders' || objects === undefined);
+  return { ...all, found: [...(lasting.length === 0 ? [] : [leaderlessFinding(lasting)]), ...rest] };
 }
 
 /** Runs the checks of `checkQueues` for one queue that the caller has read, and lists no others. */
@@ -227,15 +236,6 @@ const listConsumers = (): string =>
 
 const streamAdvice = (streams: readonly Queue[]): string =>
   `Consumers do not shorten a stream (${joinQueueNames(streams)}). Limit it with max-age or max-length-bytes in a policy, or raise --queue-length.`;
-
-/** Merges the leaderless queues from both sources into one finding. */
-function mergeLeaderless(all: Outcome): Outcome {
-  const { found } = all;
-  const both = found.filter(({ check, objects }) => check === 'leaders' && objects !== undefined);
-  const queues = both.flatMap(({ objects = [] }) => objects);
-  const rest = found.filter((finding) => !both.includes(finding));
-  return { ...all, found: [...(queues.length === 0 ? [] : [leaderlessFinding(queues)]), ...rest] };
-}
 
 /** Describes queues that are down or have no leader, each once. */
 export function leaderlessFinding(queues: readonly QueueId[]): HealthFinding {

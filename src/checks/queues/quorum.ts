@@ -17,22 +17,24 @@ import {
 import { askedDirectly, membersOf, type Snapshot } from '../facts/snapshot.js';
 import { type HealthFinding, joinQueueNames, type Outcome, queueSubjects } from '../finding.js';
 import { replicaAdvice, withMembers } from './replica-commands.js';
+import { stillThere } from './second-look.js';
 
 /**
  * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot
- * fix are reported separately. Calls `placements` only if a queue is critical.
+ * fix are reported separately. Calls `placements` only if a queue is critical. `confirm` selects among the others.
  */
 export async function checkQuorum(
   member: NamedNode,
   members: readonly string[],
   placements: Placements = listPlacements,
+  confirm = async (degraded: readonly CriticalQueue[]) => degraded,
 ): Promise<readonly HealthFinding[]> {
   const critical = await quorumCritical(member);
   if (critical.length === 0) return [];
   const queues = await placements(member.node);
   const structural = underReplicated(critical, queues, members);
   const isStructural = new Set(structural);
-  const degraded = critical.filter((queue) => !isStructural.has(queue));
+  const degraded = await confirm(critical.filter((queue) => !isStructural.has(queue)));
   const finding = { check: 'quorum', level: 'warning', node: member.name } as const;
   const found: HealthFinding[] = [];
   if (structural.length > 0) {
@@ -57,7 +59,11 @@ export function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
     list ??= listPlacements(node);
     return list;
   };
-  return eachNode(askedDirectly(snapshot), 'quorum', (node) => checkQuorum(node, membersOf(snapshot.nodes), shared));
+  return eachNode(askedDirectly(snapshot), 'quorum', (node) =>
+    checkQuorum(node, membersOf(snapshot.nodes), shared, (first) =>
+      stillThere(snapshot, first, () => quorumCritical(node)),
+    ),
+  );
 }
 
 /**

@@ -26,3 +26,19 @@ it.each([
   const report = await healthOf([{ answers }, { answers }, { answers, tools }], { skip, diagnoses: true });
   expect(findingLines(report)).toEqual(lines);
 });
+
+it('does not report a queue that lacks its replicas and its leader only for a moment', async () => {
+  const once = () =>
+    vi
+      .fn(() => ({ status: 'ok' }))
+      .mockImplementationOnce(() => {
+        throw answers['GET health/checks/node-is-quorum-critical'];
+      });
+  const fleeting = {
+    'GET health/checks/node-is-quorum-critical': once(),
+    'GET health/checks/quorum-queues-without-elected-leaders/all-vhosts': once(),
+  };
+  const report = await healthOf([{ answers: fleeting }, {}, {}]);
+  expect(report.passed).toEqual(expect.arrayContaining(['leaders', 'quorum']));
+  for (const check of Object.values(fleeting)) expect(check).toHaveBeenCalledTimes(2);
+});

@@ -1,0 +1,21 @@
+import { systemClock } from '../../async/clock.js';
+import { asUnknown } from '../../errors.js';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
+import { type QueueId, queueName } from '../finding.js';
+
+/**
+ * A queue that is being declared or deleted lacks its leader and replicas for a moment. Returns those of `first` that
+ * `look` finds again, and all of them if it fails, or if a node that is down explains them.
+ */
+export async function stillThere<Queue extends QueueId>(
+  { nodes }: Snapshot,
+  first: readonly Queue[],
+  look: (member: AnsweringNode) => Promise<readonly QueueId[]>,
+): Promise<readonly Queue[]> {
+  const [member] = answering(nodes);
+  if (first.length === 0 || !member?.view.every(({ running }) => running)) return first;
+  await systemClock.sleep(500);
+  const again = (await look(member).catch(asUnknown)) ?? first;
+  const names = new Set(again.map(({ vhost, name }) => queueName(vhost, name)));
+  return first.filter(({ vhost, name }) => names.has(queueName(vhost, name)));
+}
