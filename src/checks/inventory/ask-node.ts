@@ -7,6 +7,8 @@ import { script } from '../../ssh/script.js';
 export type Kind =
   /** A replica of a quorum queue or of the stream coordinator has no process or no data. Its directory, if any. */
   | 'dead'
+  /** A replica of a quorum queue runs, but does not follow its leader. Its directory. */
+  | 'stuck'
   | 'dead_stream'
   /** A classic queue has no process. */
   | 'dead_queue'
@@ -72,4 +74,6 @@ export const isStreamCoordinator = ({ vhost }: Difference): boolean => vhost ===
 
 /** The differences that `repair-node` mends. Throws like `askDifferences`. */
 export const listRepairable = async (node: ToolNode): Promise<readonly Difference[]> =>
-  (await askDifferences(node)).filter(({ kind }) => ['dead', 'own_coordinator', 'left_replica'].includes(kind));
+  (await askDifferences(node)).filter(({ kind }) =>
+    ['dead', 'stuck', 'own_coordinator', 'left_replica'].includes(kind),
+  );

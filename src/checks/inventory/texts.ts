@@ -60,6 +60,8 @@ export const erlangText = (text: string): string =>
 export const memberMissing = 'while a member is missing, only the replicas of quorum queues are compared';
 
 const repair = (node: string) => commandToType('repair-node', [node]);
+/** The plan of restart-node would be blocked by the very fault. */
+const restart = (node: string) => ['stop-node', 'start-node'].map((command) => `  ${commandToType(command, [node])}`);
 const oneByOne = (group: Group) => group.length > 1 && 'health then prints the command for the next one.';
 const coordinator = '{rabbit_stream_coordinator, node()}';
 
@@ -72,6 +74,16 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
     const more = { check: 'quorum', cause: 'dead-replicas', objects: queueSubjects(group) } as const;
     return warning(group, `runs, but ${what} do not: ${joinQueueNames(group)}`, advice, more);
   },
+  stuck: (group, { node }) =>
+    warning(
+      group,
+      `has replicas that do not follow the leader of their quorum queue: ${joinQueueNames(group)}`,
+      lines(
+        'A node that has just returned catches up by itself. A replica can stay stuck if its queue was deleted while the node was cut off, and was then declared again.',
+        `Stop no other node. If this lasts, rebuild them from the other replicas: ${repair(node)}`,
+      ),
+      { check: 'quorum', cause: 'dead-replicas', lasting: 'transient' },
+    ),
   dead_stream: (group, { node, vhost, name }) =>
     warning(
       group,
@@ -90,7 +102,7 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       lines(
         `To find the cause: ${commandToType('doctor', [node])}`,
         "A restart of the node starts the durable queues again. It disconnects the node's clients:",
-        ...['stop-node', 'start-node'].map((command) => `  ${commandToType(command, [node])}`),
+        ...restart(node),
       ),
     ),
   left_replica: (group, { node }) =>
@@ -166,7 +178,12 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
     warning(
       group,
       `runs, but does not vote in the metadata store Khepri: its state there is ${detail}`,
-      `Stop no other node. To compare it with the other members: ${commandToType('metadata_store_status', [], { node })}`,
+      lines(
+        'Stop no other node. A node that has just joined or returned votes once it has caught up.',
+        `To compare its log with those of the other members: ${commandToType('metadata_store_status', [], { node })}`,
+        "If it does not catch up, restart it. That disconnects the node's clients:",
+        ...restart(node),
+      ),
     ),
   partial: (_, { node }) => notChecked(['inventory'], memberMissing, node),
 };

@@ -19,6 +19,11 @@ describe('the answers of the nodes', () => {
     expect(report.findings[0]?.advice).toContain('repair-node rabbit@mq3');
   });
 
+  test('send the reader to repair-node for a replica that does not follow its leader', async () => {
+    const { findings } = await healthOf([{}, {}, says(['stuck', 'shop\0orders', 'SHOP_O1'])]);
+    expect(findings).toMatchObject([{ check: 'quorum', advice: expect.stringContaining('repair-node rabbit@mq3') }]);
+  });
+
   test('give one finding for a queue that every node misses, and correct the advice of leaders', async () => {
     const down = { 'GET queues': [{ name: 'lonely', vhost: '/', type: 'quorum', state: 'down' }] };
     const each = { ...says(['homeless', '/\0lonely', 'rabbit@old']), answers: down };

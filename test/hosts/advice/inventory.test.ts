@@ -43,20 +43,48 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     }
   });
 
-  test('a replica whose queue was deleted during a partition', async () => {
-    await declare('orders', 'quorum');
+  test('replicas whose queues were deleted during a partition, and some declared again', async () => {
+    const again = ['again1', 'again2', 'again3'];
+    const publish = (name: string) =>
+      ask('POST', 'exchanges/shop/amq.default/publish', {
+        routing_key: name,
+        payload: 'x',
+        payload_encoding: 'string',
+        properties: {},
+      });
+    for (const name of ['orders', ...again]) await declare(name, 'quorum');
+    for (const name of again) for (let count = 0; count < 10; count += 1) await publish(name);
     await host(2).partitionFrom([host(0), host(1)]);
     try {
       // The deletion would wait until the nodes notice the partition.
       await Promise.all([0, 1].map((index) => evaluate(index, `erlang:disconnect_node('${host(2).node}').`)));
       await evaluate(2, '[erlang:disconnect_node(Node) || Node <- nodes()].');
-      await ask('DELETE', 'queues/shop/orders');
+      await Promise.all(['orders', ...again].map((name) => ask('DELETE', `queues/shop/${name}`)));
     } finally {
       await lab().heal();
     }
-    await follow(`repair-node ${host(2).node}`, health(), { confirm, seconds: 120 });
-    await expectGone('orders', health());
-    await declare('orders', 'quorum');
+    await awaitText(health(), 'still runs replicas that were deleted');
+    // An election decides whether the old replica takes over, gets stuck, or makes the declaration fail.
+    console.log(await Promise.allSettled(again.map((name) => declare(name, 'quorum')))); // DEBUG
+    const replicas = `[[maps:with([state, last_applied], ra:key_metrics({G, N})) || N <- [node() | nodes()]] || {ok, Q} <- [rabbit_amqqueue:lookup(R) || R <- [${again.map((name) => resource(name))}]], {G, _} <- [amqqueue:get_pid(Q)]]`;
+    const dump = async () =>
+      console.log(
+        await evaluate(0, `${replicas.replace('last_applied', 'last_applied, last_index, term')}.`).catch(String),
+        await awaitText(health(), 'nodes run'),
+      ); // DEBUG
+    try {
+      await dump(); // DEBUG
+      await follow(`repair-node ${host(2).node}`, health(), { confirm });
+      await expectGone('orders', health());
+      await declare('orders', 'quorum');
+      await dump(); // DEBUG
+      const apart = `[All || All <- ${replicas}, length(lists:usort([maps:get(last_applied, One, none) || One <- All])) > 1].`;
+      await until('the replicas to agree', async () => expect(await evaluate(0, apart)).toBe('[]\n') ?? true, {
+        seconds: 15,
+      });
+    } finally {
+      await Promise.allSettled(again.map((name) => ask('DELETE', `queues/shop/${name}`)));
+    }
   });
 
   test('a stream that runs without its record', async () => {
@@ -92,7 +120,7 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     await expectGone('although they are deleted: copy in shop', health());
   });
 
-  test('a classic queue without a process', async () => {
+  test('a classic queue without a process, on a node that does not vote in Khepri', async () => {
     // stop-node refuses to stop a node with which a federation link would lose messages.
     await ask('DELETE', 'policies/shop/far');
     await declare('mail', 'classic', { 'x-queue-master-locator': 'client-local' });
@@ -100,8 +128,11 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
       "{dictionary, Keys} = process_info(amqqueue:get_pid(Q), dictionary), [Own | _] = proplists:get_value('$ancestors', Keys)";
     const top = '{ok, Top} = rabbit_amqqueue_sup_sup:find_for_vhost(<<"shop">>)';
     await evaluate(0, `${lookUp('mail')}, ${supervisor}, ${top}, supervisor:terminate_child(Top, Own).`);
+    await evaluate(0, 'ets:update_element(ra_state, rabbitmq_metadata, {3, promotable}).');
+    await awaitText(health(), 'does not vote in the metadata store');
     await follow('start-node', health(), { before: () => follow('stop-node', health(), { confirm }) });
     await expectGone('mail in shop', health());
+    expect(await awaitText(health(), 'nodes run')).not.toContain('does not vote');
   });
 
   test('a replica of a stream whose files are unreadable', async () => {

@@ -36,6 +36,14 @@ DeadReplicas = fun(Quorum) ->
   [{dead, amqqueue:get_name(Q), Folder(Group)} || {Group, Q} <- maps:to_list(Quorum),
     whereis(Group) =:= undefined orelse IsEmpty(Group), lists:member(Me, Homes(Q)), IsServed(Q)]
 end,
+%% A replica that has outlived its queue may be unable to follow the leader of a new queue with that name.
+StuckReplicas = fun(Quorum) ->
+  [{stuck, amqqueue:get_name(Q), Folder(Group)} || Row <- ets:tab2list(ra_state),
+    lists:member(element(2, Row), [pre_vote, candidate, await_condition, terminating_follower, terminating_leader]),
+    tuple_size(Row) =:= 2 orelse element(3, Row) =:= voter, Group <- [element(1, Row)], {ok, Q} <- [maps:find(Group, Quorum)],
+    is_pid(whereis(Group)), lists:member(Me, Homes(Q)), not IsEmpty(Group),
+    [Peer || Peer <- nodes(), rpc:call(Peer, ets, lookup_element, [ra_state, Group, 2], 2000) =:= leader] =/= []]
+end,
 %% The record of a queue is only a copy of the members, so the leader must agree that it has no replica here.
 IsDropped = fun(Group, Q) ->
   not lists:member(Me, Homes(Q)) andalso [Peer || Peer <- Leaders(Group), [_ | _] = Ns <- [GroupOn(Peer, Group)], not lists:member(Me, Ns)] =/= []
@@ -101,7 +109,7 @@ Look = fun() ->
   %% Without all members, this node's metadata may be old, and streams without a majority stop.
   DeadReplicas(Quorum) ++ LostCoordinator() ++ OnFormerMembers(Queues, Members) ++
   case Members -- Running of
-    [] -> LeftReplicas(Quorum) ++ Streams(OfType(rabbit_stream_queue)) ++ Classic(OfType(rabbit_classic_queue)) ++ CoordinatorMembers(Members) ++ Khepri();
+    [] -> StuckReplicas(Quorum) ++ LeftReplicas(Quorum) ++ Streams(OfType(rabbit_stream_queue)) ++ Classic(OfType(rabbit_classic_queue)) ++ CoordinatorMembers(Members) ++ Khepri();
     _ -> [{partial, Named(""), ""}]
   end
 end,
