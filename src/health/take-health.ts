@@ -123,6 +123,7 @@ async function judgeNodes(
     nodes,
     apiOnly,
     hasNotes: diagnoses,
+    sleep: systemClock.sleep,
     onQueue: options.onQueue,
     hiddenVhosts: () => (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api)),
   };

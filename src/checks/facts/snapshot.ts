@@ -55,6 +55,8 @@ export interface Snapshot {
   readonly hasNotes?: boolean;
   /** `hiddenVhosts`, asked once for all checks. */
   readonly hiddenVhosts?: () => Promise<readonly string[]>;
+  /** Passes the time before a second look. Without it, the first look counts. */
+  readonly sleep?: (ms: number) => Promise<void>;
   /** Is called for each queue that the checks list. */
   readonly onQueue?: ((queue: Queue) => void) | undefined;
 }

@@ -1,4 +1,3 @@
-import { systemClock } from '../../async/clock.js';
 import { asUnknown } from '../../errors.js';
 import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
 import { type QueueId, queueName } from '../finding.js';
@@ -8,13 +7,13 @@ import { type QueueId, queueName } from '../finding.js';
  * `look` finds again, and all of them if it fails, or if a node that is down explains them.
  */
 export async function stillThere<Queue extends QueueId>(
-  { nodes }: Snapshot,
+  { nodes, sleep }: Snapshot,
   first: readonly Queue[],
   look: (member: AnsweringNode) => Promise<readonly QueueId[]>,
 ): Promise<readonly Queue[]> {
   const [member] = answering(nodes);
-  if (first.length === 0 || !member?.view.every(({ running }) => running)) return first;
-  await systemClock.sleep(500);
+  if (first.length === 0 || sleep === undefined || !member?.view.every(({ running }) => running)) return first;
+  await sleep(500);
   const again = (await look(member).catch(asUnknown)) ?? first;
   const names = new Set(again.map(({ vhost, name }) => queueName(vhost, name)));
   return first.filter(({ vhost, name }) => names.has(queueName(vhost, name)));
