@@ -48,7 +48,10 @@ export function withWarnings(
   const firstSound = examined.find(({ node }) => !failing.includes(node))?.node;
   return examined.map(({ node, branches }) => {
     const { groups, items: gaps = [] } = logs.get(node) ?? {};
-    const own = asked.filter((one) => (one.node ?? node) === node || explaining(one).includes(node));
+    const own = [
+      ...asked.filter((one) => (one.node ?? node) === node),
+      ...asked.filter((one) => (one.node ?? node) !== node && explaining(one).includes(node)),
+    ];
     const explained = own.flatMap((symptom) => groupsAbout(symptom, node));
     const found = own.flatMap((symptom) => {
       const about = groupsAbout(symptom, node);
@@ -86,7 +89,7 @@ export function withWarnings(
         ];
       return [
         say(
-          `doctor found no cause${groups === undefined ? ', but did not read the log' : ' on this node or in its log'}.`,
+          `doctor found no cause${groups === undefined ? ', but did not read the log' : ' on this node or in its log since the last boot'}.`,
           ...advice,
         ),
       ];
@@ -186,7 +189,7 @@ function meanings(groups: readonly LogGroup[]): readonly string[] {
   ];
 }
 
-const streamPorts = /could not connect (?:osiris to )?replica|connection_refused.*osiris_replica/;
+const streamPorts = /could not connect (?:osiris to )?replica|failed to start replica reader.*connection_refused/;
 const streamAdvice =
   'Streams replicate over their own TCP ports, by default 6000 to 6500 (stream.replication.port_range). Open these between all nodes, in both directions, and check that each node resolves the host names of the others.';
 

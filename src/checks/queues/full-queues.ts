@@ -22,10 +22,19 @@ export interface FullQueue {
   readonly refuses: boolean;
 }
 
-/** A consumer keeps a full queue just below its limit. It counts as full if it gets far more than it delivers. */
-export function asFull(queue: Queue, version: string): readonly FullQueue[] {
+/** True if the queue has a length limit, and rejects what does not fit. */
+export function rejectsExcess(queue: Queue, version: string): boolean {
   const limits = lengthLimitsOf(queue, asRecord(queue.effective_policy_definition), version);
-  if (limits.overflow === 'drop-head' || !hasLimit(limits)) return [];
+  return limits.overflow !== 'drop-head' && hasLimit(limits);
+}
+
+/**
+ * Consumers keep a full queue below its limit, and a quorum queue refuses until it is down to 80 %. So from 75 % on,
+ * a queue counts as full if it gets far more than it delivers or keeps.
+ */
+export function asFull(queue: Queue, version: string): readonly FullQueue[] {
+  if (!rejectsExcess(queue, version)) return [];
+  const limits = lengthLimitsOf(queue, asRecord(queue.effective_policy_definition), version);
   const [ready, bytes] = [totalOf(queue, 'messages_ready'), totalOf(queue, 'message_bytes_ready')];
   const [published = 0, delivered = 0] = ['publish', 'deliver_get'].map((name) => rateOf(queue.message_stats, name));
   const overflows = published > 1.2 * delivered + Math.max(0, rateOf(queue, 'messages') ?? 0);
@@ -33,7 +42,7 @@ export function asFull(queue: Queue, version: string): readonly FullQueue[] {
     { key: 'max-length', limit: limits.maxLength, withNext: ready + 1 },
     { key: 'max-length-bytes', limit: limits.maxBytes, withNext: bytes + bytes / Math.max(1, ready) },
   ] as const;
-  const reached = fillings.find(({ limit, withNext }) => withNext > limit * (overflows ? 0.9 : 1));
+  const reached = fillings.find(({ limit, withNext }) => withNext > limit * (overflows ? 0.75 : 1));
   return reached ? [{ queue, key: reached.key, limit: reached.limit, refuses: published > 0 }] : [];
 }
 

@@ -30,7 +30,7 @@ import {
   queueSubjects,
   type Thresholds,
 } from '../finding.js';
-import { asFull, type FullQueue, fullColumns, fullOutcome } from './full-queues.js';
+import { asFull, type FullQueue, fullColumns, fullOutcome, rejectsExcess } from './full-queues.js';
 import { heldColumns, heldIn, judgeHeld } from './held-messages.js';
 import { judgeOwnerless } from './ownerless-messages.js';
 
@@ -76,8 +76,7 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
       }
       if (heldIn(queue) > 0) held.push(queue);
       if (totalOf(queue, 'messages_unacknowledged') > 0) holding.push(queue);
-      const filled = asFull(queue, version);
-      full.push(...filled);
+      full.push(...asFull(queue, version));
       const policy = asRecord(queue.effective_policy_definition);
       const { exchange } = deadLetterRoute(queue.arguments, policy);
       // A queue that only delays its messages has no consumer by design.
@@ -90,7 +89,7 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
       if (queue.consumers !== 0 && totalOf(queue.message_stats, 'deliver_get') === 0) return;
       const causes = causesOfDrops(queue, version);
       const isLosing = presentRate(queue.message_stats, 'publish') > 0 && unaccounted(queue, totalOf) > lagOf(queue);
-      if (causes.length > 0 || (isLosing && filled.length === 0))
+      if (causes.length > 0 || (isLosing && !rejectsExcess(queue, version)))
         suspects.push({ queue, causes, deadLetterExchange: exchange });
     },
     async judge(): Promise<Outcome> {

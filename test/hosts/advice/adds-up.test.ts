@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { type ChannelModel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withLab } from '../../lab/with-lab.js';
@@ -50,7 +51,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
 
   test('names the queues that refuse publishers, and their limit can be raised', async () => {
     for (const name of ['full-classic', 'full-quorum']) await awaitText(report, `${name} (max-length 50)`);
-    await follow('update_policy', report, { fill: { NUMBER: '100000' } });
+    await follow('update_policy --set', report, { fill: { NUMBER: '100000' } });
     await expectGone('refuse publishers', report);
   });
 
@@ -70,7 +71,7 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
   });
 
   test('the dead letters leave once their queue is declared', async () => {
-    await follow('declare_queue', report);
+    await follow('declare_queue --queue-type', report);
     await expect
       .poll(() => run('list_queues', 'name', 'messages'), { timeout: 60_000, interval: 3000 })
       .toMatch(/^missing\t\d{3}/m);
@@ -91,6 +92,8 @@ withLab('forky', 'messages that do not add up, and the warnings of the broker', 
     await evaluate(`group_leader(whereis(init), self()), [begin ${warn} end || N <- [1, 2, 3]].`);
     for (let count = 0; count < 6; count++) {
       await expect(connect({ ...login(), password: 'wrong' })).rejects.toThrow();
+      // At most two refusals a second are counted.
+      await setTimeout(600);
     }
     const text = await awaitText(['doctor'], 'refused repeatedly');
     expect(text).toMatch(/3 times, last \d+ s ago: \[warning\] the gizmo 3 failed: "enospc"/);
