@@ -191,7 +191,7 @@ export function leftoverPolicyAdvice(found: readonly MirroringPolicy[], version:
         ...lackWarnings(one).map((text) => `${text}.`),
         ...(one.hidden.length > 0
           ? [
-              `Its exchanges may then get a lower policy that changes their routing: ${visible(joinFirst(one.hidden, 10))}.`,
+              `After the commands below, the routing of its exchanges may change, because they may get one of these policies of lower priority: ${visible(joinFirst(one.hidden, 10))}.`,
             ]
           : []),
         ...(reachesExchanges(one.policy) && hasFederationKey(one.policy.definition)

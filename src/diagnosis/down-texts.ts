@@ -22,7 +22,7 @@ export function waiting({ name }: NodeFacts, khepri: boolean, { all, running, st
   } as const;
   const why = khepri
     ? 'It cannot boot until more than half of the members run.'
-    : 'Those nodes were still running when this node stopped, so their tables may be newer.';
+    : 'The nodes that it waits for were still running when this node stopped, so their tables may be newer.';
   const noForce = khepri
     ? ''
     : '\nDo not use force_boot unless those nodes are gone for good: force_boot discards their newer data.';

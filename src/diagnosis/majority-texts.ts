@@ -20,7 +20,7 @@ export function lostMajority(node: NodeFacts, { names, members }: Side): Inciden
       ...(usesKhepri(node) ? ['Khepri accepts no changes, so nothing can be declared or deleted.'] : []),
     ],
     advice: lines(
-      wanted.length > 0 && 'Bring the others back if you can, because that loses nothing:',
+      wanted.length > 0 && 'Bring the missing nodes back if you can, because that loses nothing:',
       ...wanted.map((name) => startAdvice(name, '  ')),
       goneForGoodAdvice(names, members),
     ),

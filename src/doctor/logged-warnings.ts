@@ -70,7 +70,7 @@ export function withWarnings(
       }
       if (failing.includes(node)) return [];
       if (elsewhere.length > 0)
-        return [say(`The log of ${elsewhere.join(', ')} names it: see the report on that node.`)];
+        return [say(`The log of ${elsewhere.join(', ')} mentions this problem: see the report on that node.`)];
       const suspects = [...new Set([...away, ...failing])].filter((name) => name !== node);
       if (suspects.length > 0)
         return [

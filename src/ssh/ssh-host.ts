@@ -169,7 +169,10 @@ export async function needsOpenSshOnWindows(
 ): Promise<string | undefined> {
   const reason = settingForOpenSsh(host) ?? (await findAuthority(host));
   const login = reason === undefined ? await needsOpenSsh(host, debug, signal) : undefined;
-  if (login !== undefined) warn?.(`${host.alias}: ${login}, but on Windows rabbitctl logs in only with plain keys`);
+  if (login !== undefined)
+    warn?.(
+      `${host.alias}: ${login}, but rabbitctl cannot use that login method on Windows. It tries to log in with ordinary SSH keys instead`,
+    );
   return reason;
 }
 

@@ -52,7 +52,7 @@ export async function checkChannelLimits(snapshot: Snapshot): Promise<Outcome> {
     problem: `connections are at or near their limit of channels: ${shown}`,
     advice: lines(
       'At the limit, a client can open no further channel. It should reuse its channels, or close each after use.',
-      `A restart of the client frees them. List the channels of all clients: ${commandToType('list_connections', [], { 'group-clients': true, sort: '-channels' })}`,
+      `A restart of the client frees its channels. List the channels of all clients: ${commandToType('list_connections', [], { 'group-clients': true, sort: '-channels' })}`,
     ),
   });
 }

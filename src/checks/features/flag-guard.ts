@@ -65,7 +65,7 @@ export function khepriProblem(members: readonly FlagMember[]): Obstacle | undefi
     if (hasDelayedPlugin)
       return {
         problem: `${name} runs rabbitmq_delayed_message_exchange, and enabling khepri_db deletes its waiting messages`,
-        advice: 'Before you enable it, let them reach their queues and disable the plugin on every node',
+        advice: 'Before you enable khepri_db, let the messages reach their queues and disable the plugin on every node',
       };
   }
   return undefined;

@@ -74,7 +74,7 @@ export async function judgeRiskyFlag(nodes: readonly ToolNode[]): Promise<FlagRi
 }
 
 export const uncheckedText = (reason = 'HTTP does not show that'): string =>
-  `Not checked whether a quorum queue still has the format of 3.13: ${reason}. A queue keeps it if a replica was dead or removed during the upgrade, and ${riskyFlag} would ruin that queue.`;
+  `Not checked whether a quorum queue still has the format of 3.13: ${reason}. A queue keeps that format if a replica was dead or removed during the upgrade, and ${riskyFlag} would ruin that queue.`;
 
 /** `asked` is the node that has listed the queues. */
 export function obstacleText(queues: readonly OldQueue[], asked: string): string {

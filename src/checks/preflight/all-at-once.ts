@@ -90,7 +90,7 @@ export const canDrainQueues: Check = async ({ members, queues }, options) => {
     .filter(({ disk }) => typeof disk?.freeLimit !== 'number')
     .map(
       ({ name }): RunFinding => ({
-        ...blocker(noLimit, '. ', 'Stop the publishers yourself, and omit that option'),
+        ...blocker(noLimit, '. ', 'Stop the publishers yourself, and omit --drain-queues'),
         node: name,
       }),
     );
@@ -100,7 +100,10 @@ export const canDrainQueues: Check = async ({ members, queues }, options) => {
   );
   if (unknown.length > 0) {
     const problem = `--drain-queues needs the number of messages and consumers, and these queues did not report it to the node tool: ${queuesWithLengths(unknown)}`;
-    found.push({ ...blocker(problem, '. ', 'Try again when they run, or omit that option'), unchecked: true });
+    found.push({
+      ...blocker(problem, '. ', 'Try again when these queues run, or omit --drain-queues'),
+      unchecked: true,
+    });
   }
   const unread = filled.filter((queue) => queue.consumers === 0 && !unknown.includes(queue));
   if (unread.length > 0) {

@@ -151,7 +151,7 @@ function dataElsewhere(
     'its data is not directly in /var/lib/rabbitmq/mnesia, but behind a symlink, on a separate disk, or elsewhere';
   if (coldBackup && !disk.hasMovedParts && customDataBase(member) === undefined) {
     const problem = `${where}: --cold-backup would not include it`;
-    return [{ ...blocker(problem, '. ', 'Back it up another way and omit that option'), node: name }];
+    return [{ ...blocker(problem, '. ', 'Back it up another way and omit --cold-backup'), node: name }];
   }
   if (disk.moved !== undefined) return [];
   if (packages === 'command' || !isOtherSeries(overview?.rabbitmq_version ?? installed?.rabbitmq, to)) return [];

@@ -369,7 +369,7 @@ export const redundancy =
     const without = queuesWithoutSpare(copiesIn(queues ?? []), change);
     const fine = 'every quorum queue and stream can lose a replica afterwards';
     if (without.length === 0) return toVerdicts('redundancy', [], fine, queues !== undefined);
-    const problem = `afterwards, these queues would lose their majority if one more replica failed: ${joinNames(without.map(queueTitle))}`;
+    const problem = `after this change of members, these queues would lose their majority if one more replica failed: ${joinNames(without.map(queueTitle))}`;
     const advice = lines(...replicaAdvice(without, change.after));
     return toVerdicts(
       'redundancy',

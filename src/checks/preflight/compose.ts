@@ -207,7 +207,7 @@ function wayBackProblem(container: Container, { Config, Image }: ContainerFacts,
     (error: unknown) => {
       if (!(error instanceof CheckFailed)) throw error;
       const advice = `Give the tag back to its image: ${commandOnEngine(container, ['tag', Image, Config.Image])}`;
-      return blocker(`${error.message}, so an abort could not go back`, '. ', advice);
+      return blocker(`${error.message}, so an abort could not restore the present image`, '. ', advice);
     },
   );
 }

@@ -24,11 +24,11 @@ export const consumersOf =
     const exposed = exposedIn(all, queues, nodes);
     if (exposed.length === 0) return [];
     const unnamed = exposed.some(({ connection }) => connection === undefined)
-      ? ' It cannot close those of an unknown user.'
+      ? ' It cannot close the connections of an unknown user.'
       : '';
     const remedy = options.keepConnections
       ? 'The run leaves their connections open.'
-      : `If they do not come back, the run closes their connections, so that they reconnect (--keep-connections leaves them open).${unnamed}`;
+      : `If these consumers do not come back, the run closes their connections, so that they reconnect (--keep-connections leaves them open).${unnamed}`;
     const end = options.overrides.includes('lost-consumers') ? '' : ' It pauses if a queue stays without a consumer.';
     const problem = `the stop of a node cancels the consumers of its classic queues: ${joinNames(consumerTexts(exposed))}`;
     const names = [...new Set(exposed.map((one) => `${queueName(one.vhost, one.queue)}: ${clientText(one)}`))];

@@ -17,7 +17,7 @@ import { answeringMembers, type Check, toVerdicts } from './verdict.js';
 export const deadLetters: Check = async (survey, options) => {
   const queues = (survey.queues ?? []).filter(mayLoseDeadLetters);
   if (queues.length === 0 || survey.members.length === 1 || pendingMembers(survey, options).length === 0) return [];
-  const problem = `these queues can lose dead letters: RabbitMQ drops a dead-lettered message while its target queue is down or elects a leader: ${joinQueues(queues)}`;
+  const problem = `RabbitMQ drops a dead-lettered message while its target queue is down or elects a leader, so these queues can lose dead letters: ${joinQueues(queues)}`;
   const commands = await remedies(survey, queues, options.migrateQueues === true);
   const advice =
     commands.length === 0

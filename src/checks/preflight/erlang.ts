@@ -58,7 +58,7 @@ function tooFarApart(survey: Survey, turns: readonly MemberSurvey[]): readonly R
   // In a later hop, the cluster does not yet run the version that could take that Erlang.
   const canStep = survey.isGoneByThen === undefined && isErlangSupported(sourceVersion(survey) ?? '', between);
   const advice = canStep
-    ? `First upgrade only Erlang, from a repository that has it: ${commandToType('rolling-upgrade', [], { erlang: between })}`
+    ? `First upgrade only Erlang, from a repository that has Erlang ${between}: ${commandToType('rolling-upgrade', [], { erlang: between })}`
     : `Add a repository with Erlang ${between} for an earlier version of RabbitMQ that supports it`;
   return [warning(problem, '. ', advice)];
 }

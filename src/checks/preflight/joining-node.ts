@@ -84,7 +84,7 @@ function readinessFindings(joining: JoiningNode, options: RunOptions): readonly 
   if (other === undefined) return [];
   const common = joining.memberMachines.map((peer) => peer.member.name).filter((name) => others.includes(name));
   if (common.length > 0) {
-    const unlisted = `counts ${joinNames(common)} as a member, but is not listed there`;
+    const unlisted = `counts ${joinNames(common)} as a member, but is missing from the cluster's list of members`;
     const advice = `It may have the only copy of your data, so do not remove or reset it. To find the cause: ${commandToType('health')}`;
     return about(joining, blocker(unlisted, '. ', advice));
   }

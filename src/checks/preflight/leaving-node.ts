@@ -43,7 +43,7 @@ export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string,
     const naming = members
       .filter(({ files }) => mentions(files?.['rabbitmq.conf'] ?? '', host))
       .map((member) => member.name);
-    const problem = `the settings of ${joinNames(naming)} name it for peer discovery`;
+    const problem = `the settings of ${joinNames(naming)} name ${name} for peer discovery`;
     return toVerdicts(
       'discovery',
       naming.length === 0 ? [] : [warning(problem, ': ', 'remove it there, or it rejoins when it starts without data')],

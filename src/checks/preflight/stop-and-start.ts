@@ -163,7 +163,7 @@ function copyAges(nodes: readonly StartingNode[], order: StartOrder): readonly R
   const silent = nodes.filter(({ machine }) => machine === undefined).map(({ name }) => name);
   if (silent.length > 0 && (khepri || restored !== undefined)) {
     const problem = `the newest restored copy may be on an unreachable node: ${silent.join(', ')}`;
-    return [warning(problem, '. ', 'If the others start without it, replace that node instead of starting it')];
+    return [warning(problem, '. ', 'If the other nodes start without that node, replace it instead of starting it')];
   }
   const isInOrder = ({ name, machine }: StartingNode) =>
     machine?.copy !== undefined &&

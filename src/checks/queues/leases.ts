@@ -48,10 +48,11 @@ export function expiringFinding(queues: readonly Queue[]): HealthFinding {
     objects: queueSubjects(queues),
     problem: `quorum queues with x-expires or the policy key expires have no consumer, and will be deleted with their messages even if clients declare them again: ${joinQueueNames(queues)}`,
     advice: lines(
-      'Start their consumers. A delay queue, as in Symfony or Laravel, has none, and must be a classic queue.',
-      `If clients declare them without a type, first relax the check of redeclarations, so that they can still declare the remaining quorum queues:\n${settingCommands(relaxedCheckSetting, 'true')}`,
+      'Start their consumers. A delay queue, as in Symfony or Laravel, has no consumer, and must be a classic queue.',
+      'The steps below are only for delay queues. If clients declare those with x-queue-type, only the last step applies.',
+      `First turn on this setting, so that clients can still declare your other quorum queues without a type:\n${settingCommands(relaxedCheckSetting, 'true')}`,
       ...vhosts.slice(0, 5).map((vhost) => `Then make new queues classic: ${setType(vhost)}`),
-      'Convert the existing queues to classic ones, which keeps their messages:',
+      'Convert the delay queues to classic ones, which keeps their messages:',
       ...queues
         .slice(0, 5)
         .map(({ vhost = '/', name = '' }) => `  ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`),

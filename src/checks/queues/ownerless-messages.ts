@@ -68,7 +68,7 @@ export async function judgeOwnerless(api: ManagementApi, holding: readonly Queue
     problem: `queues count unacknowledged messages that no channel has: ${joinTexts(found, ({ queue, count }) => `${queueName(queue.vhost, queue.name)} (${formatNumber(count)})`)}`,
     advice: lines(
       'No client can acknowledge these messages. The queue keeps its log from the oldest of them on, which can fill the disk.',
-      `Restart the consumers one at a time, which returns their messages to the queue. List them: ${commandToType('list_consumers', ['queue_name', 'prefetch_count', 'user', 'peer_host', 'connection_name'], { vhost: worst.queue.vhost })}`,
+      `Restart the consumers one at a time, which returns their messages to the queue. List the consumers: ${commandToType('list_consumers', ['queue_name', 'prefetch_count', 'user', 'peer_host', 'connection_name'], { vhost: worst.queue.vhost })}`,
       connection !== undefined &&
         `Begin with the consumer whose prefetch is ${worst.count}. Closing its connection also deletes its exclusive queues: ${commandToType('close_connection', [connection, 'stuck'])}`,
     ),

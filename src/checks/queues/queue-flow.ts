@@ -187,7 +187,7 @@ async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits
     advice: lines(
       worst.causes.length > 0
         ? limitAdvice(worst)
-        : 'Check whether consumers reject messages without requeueing them, or publishers set the property expiration. Messages that consumers of AMQP 1.0 or MQTT take count too.',
+        : 'Check whether consumers reject messages without requeueing them, or publishers set the property expiration. The number also includes messages that consumers of AMQP 1.0 or MQTT have received.',
       keepAdvice(worst.queue, worst.deadLetterExchange),
     ),
   });
@@ -195,7 +195,7 @@ async function judgeSuspects(api: ManagementApi, all: readonly Suspect[], limits
 }
 
 function limitAdvice({ queue, causes }: Suspect): string {
-  const general = 'Purged and rejected messages count too. Add consumers, or raise the limit.';
+  const general = 'The number also includes purged and rejected messages. Add consumers, or raise the limit.';
   if (!causes.some((cause) => cause.startsWith('delivery-limit'))) return general;
   const own = queue.arguments?.['x-delivery-limit'] !== undefined || queue.operator_policy;
   return lines(
@@ -242,10 +242,10 @@ export function keepAdvice(queue: Queue, exchange?: string): string {
   const { vhost } = queue;
   if (exchange !== undefined)
     return lines(
-      `To keep them, declare the exchange if it is missing: ${commandToType('declare_exchange', [exchange], { vhost, type: 'fanout' })}`,
+      `To keep such messages, declare the exchange if it is missing: ${commandToType('declare_exchange', [exchange], { vhost, type: 'fanout' })}`,
       `Then bind a queue: ${commandToType('declare_binding', [], { vhost, source: exchange, destination: 'QUEUE' })}`,
     );
-  return `To keep them, name an exchange that has a queue: ${policyCommand(queue, 'dead-letters', 'dead-letter-exchange', 'EXCHANGE')}`;
+  return `To keep such messages, name an exchange that has a queue: ${policyCommand(queue, 'dead-letters', 'dead-letter-exchange', 'EXCHANGE')}`;
 }
 
 function policyCommand({ vhost, name = '', policy }: Queue, suffix: string, key: string, value: string | number) {

@@ -70,14 +70,15 @@ const texts: Record<StuckCheck, { readonly problem: string; remedy(found: readon
       return lines(
         "The client requeues what it cannot process, or loses its channel each time. Look for the error in the client's log.",
         'The consumer should reject such messages without requeue, so that they go to the dead letter exchange.',
-        unkept && `${queueName(unkept.vhost, unkept.name)} has none, and would drop them. ${keepAdvice(unkept)}`,
+        unkept &&
+          `${queueName(unkept.vhost, unkept.name)} has no dead letter exchange, and would drop them. ${keepAdvice(unkept)}`,
       );
     },
   },
   hoarded: {
     problem: 'one consumer holds nearly all messages while the others have none',
     remedy: () =>
-      'Give each consumer a small prefetch (basic.qos), such as 10, before it subscribes. Then restart this one, which returns its messages to the queue.',
+      'Give each consumer a small prefetch (basic.qos), such as 10, before it subscribes. Then restart the consumer that holds the messages, which returns its messages to the queue.',
   },
 };
 

@@ -92,7 +92,7 @@ async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNo
     problem: [
       `${formatNumber(amount)} ${what}`,
       `exchange: ${joinNames(where) || 'unknown, because the counters of the exchanges do not tell'}`,
-      `publisher: ${joinNames(publishers) || (hasDelayed ? 'unknown, because delayed messages count alike' : 'unknown, or no longer connected')}`,
+      `publisher: ${joinNames(publishers) || (hasDelayed ? 'unknown, because delayed messages are counted as unroutable too' : 'unknown, or no longer connected')}`,
     ].join('; '),
     advice: lines(
       mayBeReplies &&

@@ -48,7 +48,7 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'adv' }, 'the advice before an upg
     await run('set_operator_policy', 'bare', '^b', mirroring(), '--apply-to', 'queues');
     const text = await awaitText(plan, 'classic_queue_mirroring is in use');
     expect(text.replace(/\s+/g, ' ')).toMatch(/policy limited in \/ can apply \S+"max-length":5.*?: a\.quorum/);
-    expect(text).toMatch(/policy plain in .* changes their routing: limited/);
+    expect(text).toMatch(/policy plain in .* routing of its exchanges may change, .* lower priority: limited/);
     await follow(
       [
         'set_policy --priority --apply-to exchanges',
