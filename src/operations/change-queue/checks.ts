@@ -93,7 +93,9 @@ function changeFindings(
     return exchange && exchange !== deadLetterRoute(oldArguments).exchange && !vhost.routes.has(exchange);
   });
   const setDefault = commandToType('update_vhost_metadata', [vhost.name], { 'default-queue-type': 'classic' });
-  const first = hasRelaxedNodes(survey) ? '' : ` Its quorum queues need ${relaxedCheckSetting} = true first.`;
+  const first = hasRelaxedNodes(survey)
+    ? ''
+    : ` Before that, set ${relaxedCheckSetting} = true, so that clients can still declare its quorum queues without a type.`;
   return [
     ...about(
       'blocker',

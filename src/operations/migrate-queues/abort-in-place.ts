@@ -22,7 +22,7 @@ export async function abortLines(run: MigrationRun): Promise<readonly string[]> 
     ...(converted.length === 0 ? [] : [`These queues stay ${newForm(run)}: ${joinNames(converted)}`]),
     ...(isMixed && defaultQueueType === 'quorum'
       ? [
-          `Until all queues are converted, a client that declares one of these without x-queue-type may get error 406. To avoid that: ${run.command('resume')}`,
+          `Until all queues are converted, a client that declares a converted queue without x-queue-type may get error 406. To avoid that: ${run.command('resume')}`,
         ]
       : []),
     ...(converted.length > 0 &&
@@ -79,5 +79,5 @@ async function refusals({ engine, record }: MigrationRun, isPartial: boolean): P
   if (lines.length === 0 || !isPartial || defaultQueueType !== 'quorum') return lines;
   const { migration }: MigrationRunOptions = engine.plan.options;
   const again = migrationCommandLine({ ...migration, vhost });
-  return [...lines, `Converting the other queues also ends the refusals: ${again}`];
+  return [...lines, `Converting the remaining classic queues also ends the refusals: ${again}`];
 }

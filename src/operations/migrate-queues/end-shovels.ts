@@ -41,6 +41,8 @@ export async function endShovels(run: MigrationRun): Promise<void> {
       ({ vhost, name = '' }) => `\n  ${commandToType('clear_parameter', ['shovel', name], { vhost })}`,
     );
     const advice = commands.length === 0 ? '' : `\nThe next resume or abort deletes them. To do it now:`;
-    run.warn(`shovels of this run may still move messages: ${error.message}${advice}${commands.join('')}`);
+    run.warn(
+      `shovels of this run may still move messages, because they could not be deleted: ${error.message}${advice}${commands.join('')}`,
+    );
   }
 }

@@ -8,6 +8,7 @@ import { declareQueue } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
 import type { Settings } from '../../queues/quorum/settings.js';
+import { commandToType } from '../../text/advice.js';
 import { lockOut, refuseAllConnections } from './access.js';
 import { electLeaders, hasLeader } from './leaders.js';
 import { awaitMembers, demandMembers, findFault } from './members.js';
@@ -87,7 +88,7 @@ export const placeholderError = (
   senders: readonly string[],
 ): CheckFailed =>
   new CheckFailed(
-    `a node that is missing may still have a replica of the deleted queue, which could overwrite a new one, so these queues are unavailable: ${joinNames(names)}`,
+    `the run has deleted quorum queues in order to replace them, and cannot declare them again while a node is down or cut off. An old replica on that node could overwrite the new queue, so these queues are unavailable: ${joinNames(names)}`,
     {
       hint: [
         'Their messages stay in holding queues, which also receive what their bindings route. Under each name there is a placeholder queue, which refuses all other messages and all declarations.',
@@ -96,6 +97,7 @@ export const placeholderError = (
               `A placeholder would drop dead letters, so the messages of these queues stay in holding queues too: ${joinNames(senders)}`,
             ]
           : []),
+        `To see which node is missing: ${commandToType('health')}`,
         `When the node is back: ${run.command('abort')}`,
       ].join('\n'),
     },

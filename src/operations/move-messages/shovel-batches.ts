@@ -156,7 +156,7 @@ async function giveUpBatch(run: MoveRun): Promise<void> {
     const next = run.progress.batch?.isSound
       ? 'Resume or abort the move. If you delete the shovel, a resume counts its batch as moved.'
       : `To stop it: ${commandToType('clear_parameter', ['shovel', name], { vhost })}`;
-    const message = `shovel ${name} may still move its batch: ${error.message}\n${next}`;
+    const message = `shovel ${name} may still move its batch, because it could not be deleted: ${error.message}\n${next}`;
     run.engine.emit({ event: 'warning', message });
   }
 }

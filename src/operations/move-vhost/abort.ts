@@ -194,7 +194,7 @@ async function moveBack(source: Side, target: Side, isRepeated = false): Promise
   await source.save({ ended: true });
   await openAsBefore(target);
   const standing = target.record.closed
-    ? `It stays closed on ${to}. To open it for a rehearsal: ${await target.openingCommand()}`
+    ? `${vhost} stays closed on ${to}. To open it for a rehearsal: ${await target.openingCommand()}`
     : target.record.served &&
       lines(
         `${to} is open again for the users that it had before the run and its rehearsals. It keeps the other copied definitions.`,

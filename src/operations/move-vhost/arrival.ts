@@ -68,7 +68,7 @@ export async function checkArrival({ from, to, moved, expiring }: Transfer, isLa
   const accept = { override: 'shortfall', findings, lead: 'To accept this shortfall' };
   if (isAccepted({ plan }, accept)) return isLast ? from.warn(problem) : undefined;
   throw new CheckFailed(problem, {
-    hint: 'A queue may have expired, or a node may have restarted without its transient messages. An abort returns only the others.',
+    hint: 'A queue may have expired, or a node may have restarted without its transient messages. An abort cannot return the missing messages.',
     accept,
   });
 }
@@ -99,7 +99,7 @@ export async function describeReturn(source: Side, target: Side): Promise<string
     short.length > 0 &&
       `These queues on ${from} lack messages, which have expired, or which a restart has dropped because they were not persistent: ${textOf(short)}`,
     doubtful.length > 0 &&
-      `If ${target.name} has lost messages of its own, some of these may be there in their place. Do not purge these queues on ${target.name}: ${joinNames(doubtful)}`,
+      `If ${target.name} has lost messages of its own, some of the messages that ${from} lacks may have stayed there in their place. Do not purge these queues on ${target.name}: ${joinNames(doubtful)}`,
     surplus > 0 && duplicatesText(surplus),
   );
 }

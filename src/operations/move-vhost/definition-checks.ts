@@ -133,7 +133,7 @@ function otherSettings({ options, source, target, comparison }: Judged): readonl
         /^(max-|dead-letter-|message-ttl|expires|overflow|delivery-limit)/.test(key) ? levelOfMove(options) : 'warning',
         queues,
         `the policies on ${options.to} would give these queues another ${key} than on ${options.from}`,
-        `Compare its policies and operator policies: ${list}`,
+        `Compare the policies and operator policies of both clusters. To list the policies of ${options.to}: ${list}`,
       ),
     ),
   );
@@ -212,7 +212,7 @@ function notCopied({ options: { vhost, from, to }, source, target, comparison }:
     about(
       'warning',
       names.map((name) => ({ name })),
-      `these differ on ${from}, and stay as ${to} has them`,
+      `these definitions differ between ${from} and ${to}, and stay as ${to} has them`,
       advice,
     );
   const ofUsers = `The limits of a user count in all virtual hosts. To compare them: ${commandInCluster(to, 'list_user_limits', [], { global: true })}`;

@@ -259,7 +259,7 @@ export class Move {
       return {
         message: `${to} has the definitions of ${vhost}, and ${from} goes on serving`,
         hint: target.record.closed
-          ? `An earlier move has closed it on ${to}. To open it: ${await target.openingCommand()}`
+          ? `An earlier move has closed ${vhost} on ${to}. To open it: ${await target.openingCommand()}`
           : `Try your applications on ${to}. Before the move, stop them and purge their queues there.`,
       };
     const { moved = this.#count(), outageSeconds } = source.record;

@@ -126,7 +126,9 @@ async function startAlone(context: Context): Promise<void> {
 const saveDefinitionsEarly = (context: Context): Promise<void> =>
   saveDefinitions(context).catch((error: unknown) => {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    context.warn(`the definitions are saved only after the start: ${error.message}`);
+    context.warn(
+      `the definitions are saved only after the start, because they could not be exported now: ${error.message}`,
+    );
   });
 
 async function saveDefinitions({ engine, timeout, note }: Context): Promise<void> {

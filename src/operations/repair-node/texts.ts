@@ -39,7 +39,7 @@ export const stopAgents = (node: string): string =>
 export const survivorTexts: RunTexts<RepairPlan> = {
   subject: nodeNames,
   course: ({ overrides }) =>
-    `The node is stopped, and its data is copied. Its clients are disconnected, and its transient queues and messages are lost. It then starts alone${overrides.includes('old-cookie') ? '' : ' with a new Erlang cookie'}, forgets the other members, and becomes the only replica of its quorum queues and streams. The run names those that RabbitMQ cannot recover.`,
+    `The node is stopped, and its data is copied. Its clients are disconnected, and its transient queues and messages are lost. It then starts alone${overrides.includes('old-cookie') ? '' : ' with a new Erlang cookie'}, forgets the other members, and becomes the only replica of its quorum queues and streams. The run names the queues and streams that RabbitMQ cannot recover.`,
   question: (plan) => `Give up ${goneNames(plan)} for good, and make ${nodeNames(plan)} a cluster of one?`,
   nothing: (plan) => `${nodeNames(plan)} is a cluster of one, and no queue waits for ${goneNames(plan)}`,
   done: (plan) => ({
@@ -47,8 +47,8 @@ export const survivorTexts: RunTexts<RepairPlan> = {
     hint: [
       neverReturn(plan.options.gone ?? []),
       isAccepted({ plan }, oldCookie)
-        ? 'It still has its old cookie, so keep their machines off.'
-        : "Its new cookie shuts them out. If a tool manages that file, give it the new cookie before it runs again, also on the machines that you add: Puppet and Chef would erase the node's data.",
+        ? 'It still has its old cookie, so keep the machines of the lost nodes off.'
+        : "Its new cookie shuts the lost nodes out. If a tool manages the cookie file, give it the new cookie before it runs again, also on the machines that you add: Puppet and Chef would erase the node's data.",
       'Each queue now has one replica. Add machines that have no data, or remove these nodes from the config file:',
       ...(plan.options.gone ?? []).map(
         (name) =>

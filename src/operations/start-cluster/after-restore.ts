@@ -83,7 +83,7 @@ export async function revokeBootAlone(engine: Engine<StartPlan>, node: string): 
     await changeForceFile(member, 'rm -f -- "$1/force_load"');
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    const message = `delete the file force_load in its data directory, or its next boot is forced: ${error.message}`;
+    const message = `delete the file force_load in its data directory, or its next boot is forced. The run could not delete that file: ${error.message}`;
     engine.emit({ event: 'warning', node, message });
   }
 }

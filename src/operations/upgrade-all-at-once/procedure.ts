@@ -103,7 +103,7 @@ async function prepareOutage(engine: Engine): Promise<void> {
     if (!isTakenOver) {
       await admitPublishers(engine).catch((failure: unknown) => {
         if (!(failure instanceof CliError)) throw failure;
-        const message = `publishers may stay blocked until you resume or abort the run: ${failure.message}`;
+        const message = `publishers may stay blocked until you resume or abort the run, because disk_free_limit could not be restored: ${failure.message}`;
         engine.emit({ event: 'warning', message });
       });
     }

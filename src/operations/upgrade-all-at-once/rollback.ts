@@ -140,7 +140,10 @@ async function reopen(engine: Engine, nodes: readonly NodePlan[]): Promise<void>
   await endOutage(engine, nodes);
   await admitPublishers(engine).catch((error: unknown) => {
     if (!maySkipNode(engine, error)) throw error;
-    engine.emit({ event: 'warning', message: `publishers may still be blocked: ${error.message}` });
+    engine.emit({
+      event: 'warning',
+      message: `publishers may still be blocked, because disk_free_limit could not be restored: ${error.message}`,
+    });
   });
 }
 

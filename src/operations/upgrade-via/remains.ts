@@ -24,7 +24,7 @@ export async function whatRemains(api: ManagementApi, { way, options }: Plan): P
   const isMarked = classic.every((vhost) => marked.includes(vhost));
   const tasks = [
     files.length > 0 &&
-      `Add ${files.join(', ')} to your configuration management, and to nodes that join later: ${relaxCheck}`,
+      `Add ${files.join(', ')} to your configuration management, and to nodes that join later. The setting in it is ${relaxCheck}`,
     steps.some(({ state }) => state === 'shovel-plugin') &&
       'The upgrade enabled rabbitmq_shovel. Add it to enabled_plugins in your configuration management, or disable it.',
     options.put !== undefined && `Add ${options.put} to your configuration management: the nodes now have it.`,

@@ -121,7 +121,8 @@ export async function unmaskPackageUnit({ member, engine, warn }: NodeContext): 
   if (engine.plan.options.packages === 'command' || (await member.service.probe()).unit === brokerUnit) return;
   const argv = ['systemctl', 'unmask', '--runtime', brokerUnit];
   const { code, stderr } = await runAsRoot(member.node.host, argv, { deadline: 60_000 });
-  if (code !== 0) warn(`${brokerUnit} stays masked until the next reboot: ${stderr.trim()}`);
+  if (code !== 0)
+    warn(`${brokerUnit} stays masked until the next reboot, because it could not be unmasked: ${stderr.trim()}`);
 }
 
 async function checkBooted(context: NodeContext): Promise<true | string> {

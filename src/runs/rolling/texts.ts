@@ -16,7 +16,8 @@ export const rollingTexts: RunTexts = {
   nodeProgress: leadersText,
   course: (options) => `Each node in turn: ${turnText(options)} ${endText(options)}`,
   question: (plan) => `Restart ${counted(nodesToDo(plan), 'node')} of ${plan.cluster}, one by one?`,
-  nothing: () => 'no node needs a restart',
+  nothing: () =>
+    'no node needs a restart, because no change of settings or software was found since the brokers started',
   done: (plan) => ({
     message: `the run restarted ${counted(plan.nodes.length - (plan.alreadyDone ?? 0), 'node')}, and all replicas have caught up`,
   }),

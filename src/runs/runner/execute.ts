@@ -37,7 +37,7 @@ export async function giveLockBack(engine: Engine, error: unknown, resumed: bool
     await (resumed ? engine.lock.pause() : engine.lock.release());
   } catch (failure) {
     if (!(failure instanceof CliError)) throw failure;
-    outcome = `The run still has its lock: ${failure.message}\n${resumed ? `To resume: ${resume}` : `To release it: ${abort}`}`;
+    outcome = `The run still has its lock, because the attempt to ${resumed ? 'mark it as paused' : 'release it'} failed: ${failure.message}\n${resumed ? `To resume: ${resume}` : `To release it: ${abort}`}`;
   }
   if (!(error instanceof FileError)) return error;
   const hint = [error.hint ?? [], outcome].flat().join('\n');

@@ -107,7 +107,10 @@ export async function restoreData(context: NodeContext): Promise<void> {
 /** Deletes the copy: once the new version is up, there is no rollback. */
 export async function dropDataCopy(context: NodeContext): Promise<void> {
   const { code, stderr } = await runCopyScript(context, dropScript, 600);
-  if (code !== 0) context.warn(`delete ${copyPath(context)}, an outdated copy of its data: ${stderr.trim()}`);
+  if (code !== 0)
+    context.warn(
+      `delete ${copyPath(context)}, an outdated copy of its data, which the run could not remove: ${stderr.trim()}`,
+    );
 }
 
 /** Returns the path of the copy, usable or not; undefined if there is none. */

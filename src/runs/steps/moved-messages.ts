@@ -32,7 +32,9 @@ export async function checkAmqp10Clients(
 export const entranceLines = (queues: readonly string[]): readonly string[] =>
   queues.length === 0
     ? []
-    : [`Consumers see the exchange ${exchangeFor(queues)} instead of the original one. It stays for their retries.`];
+    : [
+        `Consumers see the exchange ${exchangeFor(queues)} instead of the original one. That exchange stays after the move, for consumers that retry by publishing to it.`,
+      ];
 
 /** The publishers may have left, and not every message shows its protocol. */
 export const amqp10Lines = (version: string): readonly string[] =>

@@ -120,7 +120,8 @@ export function nextBootVerdicts(
       ),
     );
   const mayRelax = canRelaxUntyped(version) && hasRelaxedNodes({ settings }) !== true;
-  const planAgain = 'If you turn on the relaxed check, plan again before you write the copy: the type can then differ.';
+  const planAgain =
+    'If you turn on the relaxed check, plan again before you write the copy of the definitions file, because the default queue type can then differ.';
   const strictAgain = finding(
     relaxedUntilBoot.length > 0 &&
       plans.some(

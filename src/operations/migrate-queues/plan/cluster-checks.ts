@@ -116,7 +116,7 @@ const authorisation = ({ settings }: MigrationSurvey, into: string | undefined):
       const advice = 'Move the queues to a new virtual host with --into.';
       return [{ level: 'blocker', rule: 'selection', node, problem: found, advice }];
     }
-    const advice = `Give them access to ${into} there, and end their access to the old virtual host before you finish.`;
+    const advice = `Give the clients access to ${into} in that backend, and end their access to the old virtual host before you finish.`;
     return [{ level: 'warning', node, problem: found, advice }];
   });
 
@@ -140,5 +140,5 @@ const leftovers = ({ vhostNames }: MigrationSurvey): readonly Verdict[] =>
       check: 'speed',
       level: 'warning',
       problem: `virtual host ${name} holds the test messages of another measurement`,
-      advice: `If that has ended, delete it: ${commandToType('delete_vhost', [name])}`,
+      advice: `If that measurement has ended, delete the virtual host: ${commandToType('delete_vhost', [name])}`,
     }));

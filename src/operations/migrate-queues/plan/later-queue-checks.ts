@@ -51,7 +51,7 @@ function declined(vhost: VhostSurvey, plan: VhostPlan, selection: Selection, ver
   const staying = vhost.queues.filter((queue) => isDurableClassic(queue) && !converted.has(queue.name ?? ''));
   const reason = canRelaxUntyped(version)
     ? `the clients of durable queues that stay classic would get error 406: ${joinQueues(staying.map((queue) => ({ ...queue, vhost: undefined })))}`
-    : `RabbitMQ ${version} cannot change it over HTTP`;
+    : `RabbitMQ ${version} cannot change that default over HTTP`;
   const expire = staying.length > 0 && staying.every(({ arguments: args = {} }) => 'x-expires' in args);
   return {
     ...(selection.promisesQuorum ? { level: 'blocker', override: 'refused-clients' } : { level: 'warning' }),

@@ -64,7 +64,7 @@ function subscribers(vhost: VhostSurvey, into: string): readonly RunFinding[] {
     [...sources].map(([name = '', bound]) => ({
       name: bound.size === 0 ? name : `${name} (on ${[...bound].join(', ')})`,
     })),
-    `the subscribers of these streams and temporary queues get nothing in ${into} that is published here`,
+    `the subscribers of these streams and temporary queues get nothing in ${into} that is published in ${vhost.name}`,
     'Move them together with their publishers.',
   );
 }

@@ -77,7 +77,12 @@ function conversion(
       if (effect === 'differs') return about('warning', affected, `${reason} (${key})`);
       if (lackedBy !== undefined) {
         const command = commandToType('update_policy', [lackedBy], { vhost, set: [`${key}=${printJson(value)}`] });
-        return about('blocker', affected, `${reason} (${key})`, `Give it to all queues of ${lackedBy}: ${command}`);
+        return about(
+          'blocker',
+          affected,
+          `${reason} (${key})`,
+          `Give that key to all queues of policy ${lackedBy}: ${command}`,
+        );
       }
       const feature = droppableFeatures.find((name) => value !== undefined && name === featureOf(key));
       const advice = feature && `Leave these queues out with --pattern, or give the feature up with --drop ${feature}.`;
@@ -272,7 +277,7 @@ function expiry({ version }: MigrationSurvey, vhost: VhostSurvey, plan: VhostPla
     ...about(
       'warning',
       plan.kept,
-      'other queues could lose messages during the downtime, so their messages move to holding queues and back too, and each TTL or delay starts again',
+      'queues that keep their type and arguments could lose messages during the downtime, so their messages move to holding queues and back too, and each TTL or delay starts again',
     ),
     ...about(
       'warning',

@@ -27,7 +27,7 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
     ...about(
       'blocker',
       senders,
-      'other queues dead-letter through the default exchange, which drops messages while their target is replaced',
+      'queues that the run does not replace dead-letter through the default exchange, which drops messages while their target is replaced',
       'The run cannot move their messages to holding queues. Leave their target queues out with --pattern, or stop their clients and delete these queues once they are empty.',
     ).map(advisingSelection),
     ...about(
@@ -82,13 +82,13 @@ function lockOutLosses(
     ...about(
       'warning',
       bystanders.filter((queue) => limit(queue) === 0),
-      'other queues have the delivery limit 0, and drop or dead-letter their unacknowledged messages when clients are disconnected',
+      'the run also disconnects the consumers of queues that it does not change. These queues have the delivery limit 0, so they drop or dead-letter their unacknowledged messages',
       'Stop their consumers first.',
     ),
     ...about(
       'warning',
       bystanders.filter((queue) => limitOf('message-ttl', queue.arguments, policyOf(queue)) <= shortTtl),
-      'other queues have a short message TTL, so their messages can expire while their consumers are disconnected',
+      'the run also disconnects the consumers of queues that it does not change. These queues have a short message TTL, so their messages can expire during the downtime',
       'Stop their publishers first.',
     ),
   ];
