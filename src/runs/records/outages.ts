@@ -99,12 +99,9 @@ const wasSilent = (flow: WatchedFlow): boolean => (isSilent(flow) && !flow.isUnm
 /** Describes `some` of all flows. */
 export function silencesOf(some: readonly WatchedFlow[], all: readonly WatchedFlow[], now: number): Outage[] {
   const guesses = new Map<string, readonly FlowClient[]>();
-  const users = all.filter(({ user, direction }) => user !== undefined && direction === 'publish');
   const publishersOf = (queue: WatchedFlow) => {
-    const returned = users.filter((user) => returnedTogether(user, queue)).flatMap(({ clients }) => clients);
-    if (returned.length > 0) return returned.slice(0, 20);
-    const key = `${isSilent(queue)} ${queue.vhost}`;
-    if (!guesses.has(key)) guesses.set(key, likelyPublishers(queue, all));
+    const key = `${isSilent(queue) || queue.backAt} ${queue.vhost}`;
+    if (!guesses.has(key)) guesses.set(key, returnedWith(queue, all) ?? likelyPublishers(queue, all));
     return guesses.get(key) ?? [];
   };
   return some.map((flow) => {
@@ -126,13 +123,22 @@ export function silencesOf(some: readonly WatchedFlow[], all: readonly WatchedFl
   });
 }
 
-/** True if the user came back when the queue did, and publishes enough to be its source. */
-const returnedTogether = (user: WatchedFlow, queue: WatchedFlow): boolean =>
-  user.vhost === queue.vhost &&
-  !isSilent(user) &&
-  !isSilent(queue) &&
-  user.pace <= 1.25 * queue.pace &&
-  Math.abs((user.backAt ?? Number.NaN) - (queue.backAt ?? Number.NaN)) <= 5000;
+/** The users that came back when the queue did. Undefined unless their rate explains all queues that came back then. */
+function returnedWith(queue: WatchedFlow, all: readonly WatchedFlow[]): readonly FlowClient[] | undefined {
+  if (isSilent(queue)) return undefined;
+  const together = all
+    .filter((flow) => flow.vhost === queue.vhost && flow.direction === 'publish' && !isSilent(flow))
+    .filter(({ backAt }) => Math.abs((backAt ?? Number.NaN) - (queue.backAt ?? Number.NaN)) <= 5000);
+  const users = together.filter(({ user }) => user !== undefined);
+  return users.length > 0 && areExplained(together) ? users.flatMap(({ clients }) => clients).slice(0, 20) : undefined;
+}
+
+/** True if the users among these flows publish about as much as the queues among them receive. */
+function areExplained(flows: readonly WatchedFlow[]): boolean {
+  const rate = (isUser: boolean) =>
+    flows.reduce((sum, { user, pace }) => sum + ((user !== undefined) === isUser ? 1 / pace : 0), 0);
+  return rate(false) <= 1.25 * rate(true);
+}
 
 /** The users that were silent like the queue come first. They are the only ones if their rate explains the queues' rate. */
 function likelyPublishers(queue: WatchedFlow, all: readonly WatchedFlow[]): readonly FlowClient[] {
@@ -140,8 +146,6 @@ function likelyPublishers(queue: WatchedFlow, all: readonly WatchedFlow[]): read
     .filter(({ vhost, direction }) => vhost === queue.vhost && direction === 'publish')
     .filter((flow) => flow.status !== 'ended' || wasSilent(flow));
   const alike = flows.filter((flow) => wasSilent(flow) && isSilent(flow) === isSilent(queue));
-  const rate = (isUser: boolean) =>
-    alike.reduce((sum, { user, pace }) => sum + ((user !== undefined) === isUser ? 1 / pace : 0), 0);
-  const users = new Set([...alike, ...(rate(false) > 1.25 * rate(true) ? flows : [])]);
+  const users = new Set([...alike, ...(areExplained(alike) ? [] : flows)]);
   return [...users].flatMap(({ clients }) => clients).slice(0, 20);
 }
