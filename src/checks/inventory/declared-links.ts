@@ -132,4 +132,4 @@ const restart = (one: Federated): string =>
   `{ok, X} = rabbit_${one.kind === 'queue' ? 'amqqueue' : 'exchange'}:lookup(${resource(one)}), S = rabbit_federation_${one.kind}_link_sup_sup, catch S:stop_child(X), S:start_child(X).`;
 
 const stop = (one: Federated): string =>
-  `S = rabbit_federation_${one.kind}_link_sup_sup, [S:stop_child(X) || {X, _, _, _} <- mirrored_supervisor:which_children(S), element(2, X) =:= ${resource(one)}].`;
+  `S = rabbit_federation_${one.kind}_link_sup_sup, [S:stop_child(X) || {X, _, _, _} <- mirrored_supervisor:which_children(S), element(2, X) =:= ${resource(one)}], rabbit_federation_status:remove_exchange_or_queue(${resource(one)}).`;

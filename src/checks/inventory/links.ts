@@ -83,7 +83,7 @@ export const checkFederation = (facts: LinkFacts): Promise<Outcome> =>
     return mergeOutcomes([outcome(stopped), describeLinks(own, asked)]);
   });
 
-/** What is being declared or deleted differs for a moment. Returns the differences that two more looks show too. */
+/** What is being declared or deleted differs for a moment. Returns the differences that every later look shows too. */
 async function confirmed<Item>(
   { sleep }: LinkFacts,
   first: readonly Item[],
@@ -91,7 +91,7 @@ async function confirmed<Item>(
   look: () => Promise<readonly Item[]>,
 ): Promise<readonly Item[]> {
   let lasting = first;
-  for (const ms of [500, 2000]) {
+  for (const ms of [250, 250, 250, 250, 500, 500, 500]) {
     if (lasting.length === 0) break;
     await sleep(ms);
     const now = new Set((await look()).map((one) => keyOf(one)));

@@ -65,19 +65,12 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     }
     await awaitText(health(), 'still runs replicas that were deleted');
     // An election decides whether the old replica takes over, gets stuck, or makes the declaration fail.
-    console.log(await Promise.allSettled(again.map((name) => declare(name, 'quorum')))); // DEBUG
+    await Promise.allSettled(again.map((name) => declare(name, 'quorum')));
     const replicas = `[[maps:with([state, last_applied], ra:key_metrics({G, N})) || N <- [node() | nodes()]] || {ok, Q} <- [rabbit_amqqueue:lookup(R) || R <- [${again.map((name) => resource(name))}]], {G, _} <- [amqqueue:get_pid(Q)]]`;
-    const dump = async () =>
-      console.log(
-        await evaluate(0, `${replicas.replace('last_applied', 'last_applied, last_index, term')}.`).catch(String),
-        await awaitText(health(), 'nodes run'),
-      ); // DEBUG
     try {
-      await dump(); // DEBUG
       await follow(`repair-node ${host(2).node}`, health(), { confirm });
       await expectGone('orders', health());
       await declare('orders', 'quorum');
-      await dump(); // DEBUG
       const apart = `[All || All <- ${replicas}, length(lists:usort([maps:get(last_applied, One, none) || One <- All])) > 1].`;
       await until('the replicas to agree', async () => expect(await evaluate(0, apart)).toBe('[]\n') ?? true, {
         seconds: 15,
@@ -97,6 +90,10 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
   test('a federated exchange without its link, and a link without its exchange', async () => {
     const exchange = `{ok, X} = rabbit_exchange:lookup(${resource('far', 'exchange')})`;
     await evaluate(0, `${exchange}, rabbit_federation_exchange_link_sup_sup:stop_child(X).`);
+    await evaluate(
+      0,
+      `rpc:multicall(rabbit_federation_status, remove_exchange_or_queue, [${resource('far', 'exchange')}]).`,
+    );
     await follow('eval', health());
     await expectGone('no node runs: exchange far in shop from upstream far', health());
     await evaluate(
@@ -123,7 +120,7 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
   test('a classic queue without a process, on a node that does not vote in Khepri', async () => {
     // stop-node refuses to stop a node with which a federation link would lose messages.
     await ask('DELETE', 'policies/shop/far');
-    await declare('mail', 'classic', { 'x-queue-master-locator': 'client-local' });
+    await declare('mail', 'classic', { 'x-queue-leader-locator': 'client-local' });
     const supervisor =
       "{dictionary, Keys} = process_info(amqqueue:get_pid(Q), dictionary), [Own | _] = proplists:get_value('$ancestors', Keys)";
     const top = '{ok, Top} = rabbit_amqqueue_sup_sup:find_for_vhost(<<"shop">>)';
