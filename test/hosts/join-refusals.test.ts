@@ -37,7 +37,10 @@ function joinRefusals(suite: string, lab: () => Lab): void {
 
   test('add-node --install refuses a machine with a broker', async () => {
     const { code, stdout } = await operator.run('add-node', other.node, '--install', '--allow-data-loss', '--yes');
-    expect({ code, stdout }).toEqual({ code: 69, stdout: expect.stringContaining('already has RabbitMQ data: a broker runs on it') });
+    expect({ code, stdout }).toEqual({
+      code: 69,
+      stdout: expect.stringContaining('already has RabbitMQ data: a broker runs on it'),
+    });
   });
 
   test('on a running node: fails on 3.x, and asks for confirmation on later versions', async () => {

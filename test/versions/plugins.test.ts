@@ -14,7 +14,12 @@ it.each([
 });
 
 it.each([
-  ['rabbitmq_amqp1_0', '3.13.7', '4.0.5', ['warning', /has no effect any more.*restart every node once before you upgrade to 4\.3/]],
+  [
+    'rabbitmq_amqp1_0',
+    '3.13.7',
+    '4.0.5',
+    ['warning', /has no effect any more.*restart every node once before you upgrade to 4\.3/],
+  ],
   ['rabbitmq_amqp1_0', '4.2.10', '4.3.5', ['warning', /every node must have been restarted/]],
   ['rabbitmq_delayed_message_exchange', '4.2.10', '4.3.5', ['blocker', /Mnesia.*server#11304/]],
   ['rabbitmq_delayed_message_exchange', '3.13.7', '4.0.5', ['warning', /without a build for 4\.0/]],

@@ -144,7 +144,8 @@ export class MoveCase {
       await until('the lock to come back', hasLock, { seconds: 90, every: 1000 });
       const abort = 'rabbitctl -C blue move-vhost abort --take-over';
       await this.#green.witness.stopBroker();
-      const refusesBlindly = async () => (await terminal.type(abort)).text.includes('does not report whether it already accepts clients');
+      const refusesBlindly = async () =>
+        (await terminal.type(abort)).text.includes('does not report whether it already accepts clients');
       await until('the abort to refuse while green is down', refusesBlindly, { seconds: 60, every: 3000 });
       await this.#green.witness.startBroker();
       said = await terminal.type(abort);
