@@ -134,6 +134,14 @@ it.each([
   expect(plan.details?.join().includes('without downtime')).toBe(can);
 });
 
+it.each([
+  ['quorum', true],
+  ['classic', false],
+])('the plan for a %s queue asks no node tool, and names a shorter downtime with one: %s', async (type, isNamed) => {
+  const { plan } = await planned({ type }, { 'x-max-length': 99 });
+  expect(plan.details?.join().includes('over SSH, the downtime is only about')).toBe(isNamed);
+});
+
 it('a classic queue loses the arguments of quorum queues, and an earlier release does not see the record', async () => {
   const args = { 'x-queue-type': 'quorum', 'x-delivery-limit': 5, 'x-expires': 310_000 };
   const { record, blockers } = await planned({ type: 'quorum', arguments: args }, {}, 'classic');

@@ -10,7 +10,7 @@ import { policyDefinitionOf } from '../../queues/rules/policy.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { willCountDirectly } from '../migrate-queues/direct-counts.js';
+import { waysToCount } from '../migrate-queues/direct-counts.js';
 import { keptQueues } from '../migrate-queues/plan/kept-queues.js';
 import { isTemporary, type Migration, readMigrations } from '../migrate-queues/plan/record.js';
 import { measureRoundTrip, referenceSpeed, totalOf } from '../migrate-queues/plan/speed.js';
@@ -45,12 +45,12 @@ export async function planChange(
   const [messages, bytes] = [totalOf(queues, 'messages'), totalOf(queues, 'bytes')];
   const moving = [...queues, ...kept];
   const hasAmqp = moving.some(involvesQuorum) && (await reachesAmqp(cluster));
-  const isDirect = await willCountDirectly(cluster, moving, {
-    version,
-    hasAmqp,
-    roundTripSeconds: speed.roundTripSeconds,
-  });
-  const seconds = outageSeconds(vhost, moving, speed, { hasAmqp, isDirect });
+  // The plan does not try SSH, which takes long to fail behind a firewall. Its checks go by the longer downtime.
+  const predict = (hasTool: boolean) => {
+    const ways = waysToCount(moving, { version, hasTool, hasAmqp, roundTripSeconds: speed.roundTripSeconds });
+    return outageSeconds(vhost, moving, speed, { hasAmqp, isDirect: ways.length > 0 });
+  };
+  const seconds = predict(false);
   const plan: VhostPlan = { ...nothing, queues, kept, copies, messages, bytes, seconds, clients: [] };
   const migration: Migration = {
     way: 'in-place',
@@ -62,7 +62,7 @@ export async function planChange(
     done: [],
   };
   return {
-    plan: { ...planOf(cluster, members, options, migration), details: changeLines(plan) },
+    plan: { ...planOf(cluster, members, options, migration), details: changeLines(plan, predict(true)) },
     verdicts: await changeVerdicts(cluster, survey, vhost, plan, refused, options.overrides),
   };
 }

@@ -18,7 +18,10 @@ export const changeTexts: RunTexts = {
 };
 
 /** Describes each queue before and after the change, and what its clients notice. */
-export function changeLines({ name, queues, copies, seconds, bytes }: VhostPlan): readonly string[] {
+export function changeLines(
+  { name, queues, copies, seconds, bytes }: VhostPlan,
+  secondsWithTool = seconds,
+): readonly string[] {
   if (queues.length === 0) return [];
   const keys = queues.map(asPolicyKeys);
   return [
@@ -26,6 +29,11 @@ export function changeLines({ name, queues, copies, seconds, bytes }: VhostPlan)
     ...firstLines(copies, copyLines),
     '',
     `All clients of virtual host ${name} are disconnected for ${bytes === null ? 'at least' : 'about'} ${duration(seconds)}. ${lockOutText}`,
+    ...(secondsWithTool < seconds
+      ? [
+          `If rabbitctl can run RabbitMQ's tools on a node, for example over SSH, the downtime is only about ${duration(secondsWithTool)}.`,
+        ]
+      : []),
     'Afterwards, a client that still declares the old arguments or type is refused with error 406.',
     `A moved message keeps its properties and routing key, but its exchange becomes ${entranceOf('QUEUE')}. That exchange stays, for consumers that retry by publishing to it.`,
     ...(keys.every((one) => one !== undefined)

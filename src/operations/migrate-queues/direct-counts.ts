@@ -4,7 +4,6 @@
 import type { Queue } from '../../api/queues.js';
 import { stopwatch } from '../../async/clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { asUnknown } from '../../errors.js';
 import { amqpShowsAll, type Counts, countByTool, countOverAmqp } from '../../queues/rules/quick-counts.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { awaitQuorumCounts, readPolicies } from './counts.js';
@@ -46,18 +45,6 @@ export function waysToCount(queues: readonly PlannedQueue[], reach: Reach): read
     ...(hasTool ? (['tool'] as const) : []),
     ...(hasAmqp && isCheap && queues.every(showsAll) ? (['amqp'] as const) : []),
   ];
-}
-
-/** For a plan. It tries the node tool only if the answer depends on it, and leaves time for a prompt of SSH. */
-export async function willCountDirectly(
-  cluster: Cluster,
-  queues: readonly PlannedQueue[],
-  reach: Omit<Reach, 'hasTool'>,
-): Promise<boolean> {
-  if (waysToCount(queues, { ...reach, hasTool: false }).length > 0) return true;
-  if (waysToCount(queues, { ...reach, hasTool: true }).length === 0) return false;
-  const counts = cluster.answering().then((node) => countByTool(node, []));
-  return (await counts.catch(asUnknown)) !== undefined;
 }
 
 /** A count over AMQP takes less than this. */
