@@ -117,7 +117,7 @@ describe('update_policy', () => {
     ['max-length-bytes', 20, { message_bytes_ready: 50 }, /about 3 of 5/],
     ['max-length-bytes', 20, {}, /size is unknown/],
     ['message-ttl', 300, {}, /wait 0.3 s/],
-    ['message-ttl', 300, { arguments: { 'x-message-ttl': 100 } }, /^$/],
+    ['message-ttl', 300, { arguments: { 'x-message-ttl': 100 } }, /^Warning: .* x-message-ttl = 100 overrides it.$/],
     ['expires', 60_000, {}, /delete it with its 5 messages/],
   ])('in a script, sets %s=%d for a queue with %j, and says %s', async (key, value, queue, says) => {
     const { notes, seen } = await runCommand(

@@ -87,5 +87,7 @@ it.each([
     answers: { queues: [{ name: 'orders', vhost: '/', type: 'classic', state: 'running', ...facts }] },
   });
   const verdicts = await allAtOnceChecks['drain-queues']?.(surveyed, upgradeTo('4.0.9', { drainQueues: true }));
-  expect(verdictLines(verdicts ?? []).some((line) => /^blocker.*did not report.*option$/.test(line))).toBe(lacks);
+  expect(verdictLines(verdicts ?? []).some((line) => /^blocker.*did not report.*omit --drain-queues$/.test(line))).toBe(
+    lacks,
+  );
 });
