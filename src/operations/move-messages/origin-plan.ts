@@ -116,7 +116,7 @@ const total = (groups: readonly Group[], key: 'messages' | 'bytes'): number =>
 
 function expiryText({ reason, messages, waiting }: Group): string {
   if (waiting > 0) return `, where ${waiting < messages ? waiting : 'they'} wait for their original expiration`;
-  return reason === 'expired' ? ', without an expiration of their own' : '';
+  return reason === 'expired' ? ", where only the queue's own message TTL can expire them again" : '';
 }
 
 async function checkConverted(
@@ -142,8 +142,8 @@ const checkReadable = ({ name, type, definition }: QueueFacts): readonly RunFind
   type === 'quorum' && hasSingleConsumer(definition)
     ? [
         blocker(
-          `quorum queue ${name} delivers only to its single active consumer`,
-          'Stop its consumers, and move its messages to another queue with --to first.',
+          `quorum queue ${name} delivers only to its single active consumer, so rabbitctl cannot read where its messages came from`,
+          'Stop its consumers, and move its messages to a temporary queue with --to. Then use --to-origin on that queue.',
         ),
       ]
     : [];

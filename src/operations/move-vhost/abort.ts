@@ -163,7 +163,7 @@ async function letMoveStand(source: Side, target: Side): Promise<ClosingWords> {
   const { vhost, from, to, closed } = source.record;
   await target.open(closed?.maxConnections);
   return {
-    message: `${to} serves ${vhost}, and ${from} stays closed`,
+    message: `${to} serves ${vhost}, and on ${from} that virtual host stays closed to clients`,
     hint: lines(
       `To fetch any messages that ${from} still has: ${moveCommand(source, target)}`,
       `To go back: ${moveCommand(target, source)}`,

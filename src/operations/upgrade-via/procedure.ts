@@ -165,7 +165,7 @@ async function demandPromisedTypes({ api }: Engine['cluster'], plan: Plan): Prom
   const [name] = broken;
   if (name === undefined || broken.every((one) => wasNamed(plan.accepted, finding(one)))) return;
   throw new CheckFailed(`the default queue type of ${joinNames(broken)} has not become quorum, as the plan promised`, {
-    hint: `Start the consumers of its expiring queues, then resume. If it has no durable classic queue: ${setDefaultQueueType(name, 'quorum')}`,
+    hint: `The migration sets that type only after it has converted a queue, and it skips queues with x-expires that have no consumers. If ${name} has such queues, start their consumers, then resume.\nIf it has no durable classic queue at all, set the type yourself, then resume: ${setDefaultQueueType(name, 'quorum')}`,
     accept: {
       override: 'refused-clients',
       findings: broken.map(finding),

@@ -100,7 +100,9 @@ export async function readManifest(directory: string, name = manifestFile): Prom
   if (manifest.format !== 'rabbitctl-backup' || !Array.isArray(manifest.nodes))
     throw new DataError(`${file} is not a backup manifest`);
   if (manifest.version !== 1 && manifest.version !== 2)
-    throw new DataError(`${file} has version ${manifest.version}, but this rabbitctl supports only versions 1 and 2`);
+    throw new DataError(`${file} has version ${manifest.version}, but this rabbitctl supports only versions 1 and 2`, {
+      hint: 'Use the version of rabbitctl that wrote the backup, or a later one.',
+    });
   return withSlashes(manifest as unknown as Manifest);
 }
 
