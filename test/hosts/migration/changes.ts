@@ -73,7 +73,9 @@ export function describeChanges(lab: () => Lab): void {
   ])('changes a quorum queue if the AMQP port %s', async (what, isOpen) => {
     const { host, vhost } = scene;
     await scene.fill('orders', 1000, { args: { 'x-queue-type': 'quorum' } });
-    const change = () => operator.run('change-queue', 'orders', '-p', vhost, '--set', 'x-max-length=50000', '--yes');
+    // With SSH, the run would prefer the node tool.
+    const change = () =>
+      operator.run('change-queue', 'orders', '-p', vhost, '--set', 'x-max-length=50000', '--api-only', '--yes');
     if (!isOpen) await closePort(host.name, 5672);
     const { code, stdout, stderr } = await change().finally(() => isOpen || openPorts(host.name));
     const output = stdout + stderr;
