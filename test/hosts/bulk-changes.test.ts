@@ -113,7 +113,7 @@ function describeChanges(lab: () => Lab): void {
     await policy(shop, 'raft-only', { 'delivery-limit': 3 });
     const tied = await health();
     expect(tied.notes).toMatchObject([{ check: 'policies', names: [`queue orders-raft in ${shop}`] }]);
-    const advised = tied.notes[0].advice.replace(/.*: rabbitctl /, '"$@" ');
+    const advised = tied.notes[0].advice.replace(/.*: rabbitctl /s, '"$@" ');
     expect(await operator.shell(advised)).toMatchObject({ code: 0 });
     expect(await health()).toMatchObject({ notes: [], level: tied.level });
   });

@@ -33,6 +33,7 @@ withLab('trixie', 'the counts in a plan', (lab) => {
     expect(verdicts.filter(({ unchecked }) => unchecked)).toMatchObject([
       { check: 'consumers', level: 'warning' },
       { check: 'capacity', level: 'warning', message: expect.stringContaining('file descriptors') },
+      { check: 'confirms', level: 'warning' },
     ]);
     expect(messagesOf(verdicts, 'unreplicated')).toMatch(/unavailable while this node restarts: .*only\.classic/);
     await disableStatistics(first, false);
