@@ -36,6 +36,8 @@ export interface InspectedFacts {
   readonly archive?: string;
   /** The program epmd was not found, so `epmd` says nothing. */
   readonly lacksEpmd?: boolean;
+  /** No epmd answers on the machine itself. */
+  readonly isEpmdStopped?: boolean;
   /** Owner and mode, such as `rabbitmq 400`. */
   readonly cookieOwner: string | undefined;
   /** SHA-256, used only for comparison. */
@@ -149,6 +151,7 @@ function parseFacts(node: string, text: string): InspectedFacts {
     ...(user && { layout: { user, cookieFile, environmentFile, logDirectory } }),
     ...(facts.Archive && { archive: facts.Archive }),
     ...(facts.EpmdMissing && { lacksEpmd: true }),
+    ...(facts.EpmdSilent && !facts.EpmdMissing && { isEpmdStopped: true }),
     cookieOwner: facts.CookieOwner || undefined,
     cookieHash: facts.CookieHash || undefined,
     ...(facts.CookieSetting && { cookieSetting: facts.CookieSetting }),

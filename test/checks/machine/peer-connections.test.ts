@@ -36,6 +36,22 @@ test('reports an unresolved name, a closed port and a machine that cannot probe'
   expect((await findingLines(looked('rabbit@mq1', '', {}, 127)))[0]).toMatch(/^skipped rabbit@mq2/);
 });
 
+test.each([
+  ['failed', true, '', 'skipped rabbit@mq2: not tested: neither that node nor its epmd is running'],
+  ['inactive', true, '', 'skipped'],
+  ['failed', true, 'timeout\n', 'failed'],
+  ['failed', false, '', 'failed'],
+  ['active', true, '', 'failed'],
+])(
+  'judges a closed epmd port of a node that is %s (epmd stopped: %s) %j',
+  async (service, isEpmdStopped, more, line) => {
+    const { node, machine } = looked('rabbit@mq2', '', { epmd: new Map(), isEpmdStopped });
+    const peer = { node, machine: { ...machine, probe: { service } } };
+    const [first] = await findingLines(looked('rabbit@mq1', `address 10.0.0.2\n${more}closed 4369\n`), [peer]);
+    expect(first?.slice(0, line.length)).toBe(line);
+  },
+);
+
 test('reports a different cookie without showing it, and a different version', async () => {
   const lines = await findingLines(
     looked('rabbit@mq1', 'address 10.0.0.2\n', { cookieHash: 'c1', version: '4.1.8-1' }),
