@@ -24,7 +24,9 @@ interface Versions {
 }
 
 function skew(all: readonly Versions[], product: 'rabbitmq' | 'erlang'): readonly HealthFinding[] {
-  const different = distinctVersions(all.map((node) => node[product]));
+  const reported = distinctVersions(all.map((node) => node[product]));
+  // A node that cannot read Erlang's file OTP_VERSION, as without file descriptors, reports only the major version.
+  const different = reported.filter((one) => one.includes('.') || !reported.some((full) => full.startsWith(`${one}.`)));
   if (different.length < 2) return [];
   const text = different.map(
     (version) =>

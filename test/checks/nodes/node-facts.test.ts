@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
+import { checkVersions } from '../../../src/checks/nodes/versions.js';
 import { NotPermitted, Unavailable } from '../../../src/errors.js';
 import { failed, findingLines, healthOf, nodeOf, notFound, three } from '../clusters.js';
 
@@ -77,6 +79,15 @@ test('reports mixed versions, but not the disabled flags of the newer one', asyn
     'warning versions: nodes run different versions of RabbitMQ: 4.0.5 on rabbit@mq1, rabbit@mq2; 4.1.8 on rabbit@mq3',
   ]);
   expect(report.findings[0]?.advice).toContain('rolling-upgrade --to 4.1.8');
+});
+
+test.each([
+  ['27', 0],
+  ['26', 1],
+  ['27.3', 1],
+])('compares Erlang 27.3.4 with a node that reports %s', async (version, count) => {
+  const nodes = ['27.3.4', version].map((erlang_version, at) => ({ name: three[at], overview: { erlang_version } }));
+  expect((await checkVersions({ nodes } as unknown as Snapshot)).found).toHaveLength(count);
 });
 
 const listener = (file: string, time: string) => ({
