@@ -192,10 +192,13 @@ function thresholdFindings(
   const level = levelOf(check, most, limits);
   if (level === 'ok') return [];
   const streams = sorted.filter(({ isStream }) => isStream).map(({ queue }) => queue);
-  const namesWith = (doubt: Doubt | undefined) =>
+  const doubtOf = (queue: Queue) =>
+    doubts.get(queue) ?? (check === 'queue-length' && queue.consumers === 0 ? 'none' : undefined);
+  const namesWith = (doubt: Doubt | 'none' | undefined) =>
     joinQueueNames(
-      sorted.filter(({ queue, isStream }) => !isStream && doubts.get(queue) === doubt).map(({ queue }) => queue),
+      sorted.filter(({ queue, isStream }) => !isStream && doubtOf(queue) === doubt).map(({ queue }) => queue),
     );
+  const unconsumed = namesWith('none');
   const [stuck, unknown, others] = [namesWith('stuck'), namesWith('unknown'), namesWith(undefined)];
   const shown = joinTexts(
     sorted,
@@ -213,6 +216,8 @@ function thresholdFindings(
       advice: lines(
         stuck !== '' && `The consumers of ${stuck} are stuck: repair them first.`,
         unknown !== '' && `Check first whether the consumers of ${unknown} work.`,
+        unconsumed !== '' &&
+          `No consumer is subscribed to ${unconsumed}. Start one, or set a limit by policy if old messages may be lost.`,
         others !== '' && advice[check](others),
         check === 'queue-length' && streams.length < sorted.length && listConsumers(),
         streams.length > 0 && streamAdvice(streams),

@@ -65,6 +65,11 @@ it.each<[string, Course, string[]]>([
   expect(found.long?.includes('a limit by policy')).toBe(checks.length === 0);
 });
 
+it('says that a long queue has no consumer', async () => {
+  const { long } = await judged(answersFor({ held: () => 0 }, { consumers: 0, consumer_details: [] }));
+  expect(long).toMatch(/^No consumer is subscribed to q\. Start one.*\nList the consumers.*$/);
+});
+
 describe('a stalled queue', () => {
   it('gets no advice to limit it where notes are not shown', async () => {
     expect((await judged(answersFor({}), { diagnoses: false })).long).toMatch(
