@@ -121,11 +121,15 @@ function restartsIn(all: readonly Logged[]): (logged: Logged) => boolean {
     if (state === 'up') downSince.delete(peer);
     else downSince.set(peer, downSince.get(peer) ?? time);
   }
-  return ({ time, text }) => !ofPartitions.test(text) && spans.some(([from, until]) => time >= from && time <= until);
+  return ({ time, text }) => !notOfRestarts.test(text) && spans.some(([from, until]) => time >= from && time <= until);
 }
 
-/** A member that is cut off also goes down and comes up, but no restart writes these. */
-const ofPartitions = /^(?:\*\* Node \S+ not responding|Mnesia\(\S+ \*\* ERROR|Partial partition|Cluster minority)/;
+/**
+ * No restart causes these. A member that is cut off also goes down and comes up. And a queue reports stuck dead letters
+ * only once, when it gets a new leader.
+ */
+const notOfRestarts =
+  /^(?:\*\* Node \S+ not responding|Mnesia\(\S+ \*\* ERROR|Partial partition|Cluster minority|Cannot forward any dead-letter)/;
 
 /** From the logs of 3.13, 4.2 and 4.3 while clients come and go, declare and delete queues, and nodes are drained. */
 const ofHealthyBrokers = [
