@@ -14,7 +14,7 @@ import {
   type NamedNode,
   runsWith,
 } from '../facts/node-queries.js';
-import { askedDirectly, membersOf, type Snapshot } from '../facts/snapshot.js';
+import { askedDirectly, membersOf, rowOf, type Snapshot } from '../facts/snapshot.js';
 import { type HealthFinding, joinQueueNames, type Outcome, queueSubjects } from '../finding.js';
 import { replicaAdvice, withMembers } from './replica-commands.js';
 import { stillThere } from './second-look.js';
@@ -22,12 +22,14 @@ import { stillThere } from './second-look.js';
 /**
  * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot
  * fix are reported separately. Calls `placements` only if a queue is critical. `confirm` selects among the others.
+ * `canGrow` says whether the commands that add replicas can be advised now.
  */
 export async function checkQuorum(
   member: NamedNode,
   members: readonly string[],
   placements: Placements = listPlacements,
   confirm = async (degraded: readonly CriticalQueue[]) => degraded,
+  canGrow = (_queues: readonly Queue[]) => true,
 ): Promise<readonly HealthFinding[]> {
   const critical = await quorumCritical(member);
   if (critical.length === 0) return [];
@@ -39,7 +41,10 @@ export async function checkQuorum(
   const found: HealthFinding[] = [];
   if (structural.length > 0) {
     const problem = `queues have too few replicas to stay available without this node: ${joinQueueNames(structural)}`;
-    const advice = lines(...replicaAdvice(withMembers(structural, queues, members), members));
+    const isListed = ({ vhost, name }: Queue) => structural.some((one) => one.vhost === vhost && one.name === name);
+    const advice = canGrow(queues.filter(isListed))
+      ? lines(...replicaAdvice(withMembers(structural, queues, members), members))
+      : 'First bring back the nodes and replicas that are down: a queue without a majority cannot get more replicas. health then prints the commands that add them.';
     found.push({ ...finding, lasting: 'structural', objects: queueSubjects(structural), problem, advice });
   }
   if (degraded.length > 0) {
@@ -59,12 +64,16 @@ export function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
     list ??= listPlacements(node);
     return list;
   };
+  const members = membersOf(snapshot.nodes);
+  const canGrow = (queues: readonly Queue[]) =>
+    members.every((name) => rowOf(name, snapshot.nodes) !== undefined) && !queues.some(lacksMajority);
   return eachNode(askedDirectly(snapshot), 'quorum', (node) =>
-    checkQuorum(node, membersOf(snapshot.nodes), shared, (first) =>
-      stillThere(snapshot, first, () => quorumCritical(node)),
-    ),
+    checkQuorum(node, members, shared, (first) => stillThere(snapshot, first, () => quorumCritical(node)), canGrow),
   );
 }
+
+const lacksMajority = ({ members, online }: Queue): boolean =>
+  members !== undefined && online !== undefined && online.length <= members.length / 2;
 
 /**
  * A queue, stream or RabbitMQ component that would lose its majority or its only synchronised mirror if the node
