@@ -1,4 +1,4 @@
-import { commandToType, lines } from '../../text/advice.js';
+import { commandToType, containerOfNode, lines } from '../../text/advice.js';
 import {
   type HealthFinding,
   type HealthNote,
@@ -67,10 +67,19 @@ const coordinator = '{rabbit_stream_coordinator, node()}';
 
 const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
   dead: (group, { node }) => {
-    const [what, reason] = group.some(isStreamCoordinator)
+    const hasLostData = group.some(isStreamCoordinator);
+    const [what, reason] = hasLostData
       ? ['these replicas on it', 'It has probably lost its data.']
       : ['its replicas of these quorum queues', 'Their files may be damaged.'];
-    const advice = `${reason} Stop no other node.\nTo rebuild them from the other replicas: ${repair(node)}`;
+    const ifCrashed = lines(
+      "If the node ran out of file descriptors (emfile in its log), they may only have crashed. Then try a restart first. It disconnects the node's clients:",
+      ...(containerOfNode(node) ? ['  Restart its container.'] : restart(node)),
+    );
+    const advice = lines(
+      `${reason} Stop no other node.`,
+      !hasLostData && ifCrashed,
+      `To rebuild them from the other replicas: ${repair(node)}`,
+    );
     const more = { check: 'quorum', cause: 'dead-replicas', objects: queueSubjects(group) } as const;
     return warning(group, `runs, but ${what} do not: ${joinQueueNames(group)}`, advice, more);
   },

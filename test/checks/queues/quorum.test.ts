@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { checkNames } from '../../../src/checks/finding.js';
-import { failed, findingLines, healthOf, three } from '../clusters.js';
+import { downRow, failed, findingLines, healthOf, row, three } from '../clusters.js';
 
 const skip = checkNames.filter((name) => name !== 'quorum' && name !== 'inventory');
 const queues = [{ name: 'orders', vhost: '/', type: 'quorum', members: three, online: three }];
@@ -41,4 +41,25 @@ it('does not report a queue that lacks its replicas and its leader only for a mo
   const report = await healthOf([{ answers: fleeting }, {}, {}]);
   expect(report.passed).toEqual(expect.arrayContaining(['leaders', 'quorum']));
   for (const check of Object.values(fleeting)) expect(check).toHaveBeenCalledTimes(2);
+});
+
+it.each([
+  ['all is up', 2, row, true],
+  ['the queue has no majority', 1, row, false],
+  ['a member is down', 2, downRow, false],
+])('advises grow only if it can work: %s', async (_, online, lastRow, isAdvised) => {
+  const pair = [{ ...queues[0], members: three.slice(0, 2), online: three.slice(0, online) }];
+  const facts = {
+    answers: { ...answers, 'GET queues': pair },
+    view: [row(three[0]), row(three[1]), lastRow(three[2])],
+  };
+  const { findings } = await healthOf([facts, facts, facts], { skip });
+  const advice = findings.find(({ problem }) => problem.includes('too few replicas'))?.advice;
+  expect(advice).toMatch(isAdvised ? /grow rabbit@mq3 all$/ : /^First bring back [^\n]*$/);
+});
+
+it('offers a restart for a replica that may only have crashed', async () => {
+  const tools = { eval: { code: 0, stdout: `dead ${btoa('/\0orders')} 2F_ORD\nreplicas_asked\n` } };
+  const { findings } = await healthOf([{ answers }, { answers }, { answers, tools }], { skip, diagnoses: true });
+  expect(findings[0]?.advice).toMatch(/file descriptors.*stop-node rabbit@mq3.*start-node rabbit@mq3.*repair-node/s);
 });
