@@ -46,9 +46,18 @@ function remediesFor(refusal: Refusal): readonly string[] {
         'If no client is a Celery worker with tasks that wait, which would stall',
       ),
     ];
+  const size = /^message size (\d+) is larger than (?:configured )?max size \d+$/.exec(cause)?.[1];
+  if (size !== undefined) return sizeAdvice(Number(size));
   const feature = /^Feature `(\w+)` is deprecated/.exec(cause)?.[1];
   if (feature !== undefined) return [putSetting(`deprecated_features.permit.${feature}`, 'true', 'To permit it')];
   return [];
+}
+
+function sizeAdvice(bytes: number): readonly string[] {
+  const smaller = 'The message is larger than max_message_size. Let the client send smaller messages.';
+  if (bytes > 2 ** 29) return [`${smaller} RabbitMQ permits no limit above 512 MiB.`];
+  const limit = String(2 ** Math.ceil(Math.log2(bytes)));
+  return [smaller, putSetting('max_message_size', limit, 'To accept this size instead, which takes more memory')];
 }
 
 /** True if the user lacks a permission. Otherwise the broker adds a reason, such as a limit. */
@@ -91,4 +100,4 @@ export const setDefaultQueueType = (vhost: string, type: string): string =>
   commandToType('update_vhost_metadata', [vhost], { 'default-queue-type': type });
 
 export const putSetting = (key: string, value: string, purpose: string): string =>
-  `${purpose}, change this setting when no run is open:\n${settingCommands(key, value)}`;
+  `${purpose}, change this setting when no rabbitctl operation, such as an upgrade, is running or paused:\n${settingCommands(key, value)}`;

@@ -216,3 +216,12 @@ it.each(["vhost 'shop' is down", 'connection limit (0) is reached'])('advises no
   expect(found).toMatchObject([{ user: 'app', vhost: 'shop' }]);
   expect(judgeRefusals('rabbit@mq1', found, noon).advice).not.toContain('permissions');
 });
+
+it.each([
+  [17_825_792, /max_message_size = 33554432.*rolling-restart --put/s],
+  [600_000_000, /max_message_size.*no limit above 512 MiB\.$/],
+])('names max_message_size for a message of %i bytes', (bytes, advice) => {
+  const cause = `message size ${bytes} is larger than configured max size 16777216`;
+  const found = refusalsIn(entry(channelError(), exception('basic.publish', 'precondition_failed', cause)));
+  expect(String(refusalAdvice(found))).toMatch(advice);
+});
