@@ -50,7 +50,9 @@ export async function describeUsedUp(
     advice: lines(
       most && `Most connections: ${most}.`,
       isLeak && 'Stop or restart that client: it may be leaking connections. The node then answers again.',
-      isLeak && close && `Or close all connections of its user, on every node: ${close}`,
+      isLeak && close && `Or close all connections of its user, on every node. That can take about 30 s: ${close}`,
+      isLeak &&
+        'If the clients are already dead, their connections may stay open because they use no heartbeats. Close those connections, and turn on heartbeats in the client.',
       containerOfNode(node)
         ? `To allow more, raise the limit nofile${andPorts(limit)} of its container.`
         : `To allow more, raise LimitNOFILE${andPorts(limit)} of its service and restart it. This prints the settings: ${commandToType('generate systemd-override', [], { 'file-descriptors': String(Math.max(65_536, 2 * limit)) })}`,

@@ -24,6 +24,7 @@ test('a node without descriptors gets the client that has them, and no kill', as
   const text = await reach([peer, counting('Descriptors=399 400\n'), peer]);
   expect(text).toMatch(/no file descriptors left \(399 of 400.*user shop from 10.0.0.7 \(300\)/s);
   expect(text).toContain('-n rabbit@mq1 close_all_user_connections shop');
+  expect(text).toMatch(/about 30 s.*already dead.*heartbeats/s);
   expect(text).not.toContain('KILL');
 });
 
