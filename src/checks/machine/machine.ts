@@ -113,7 +113,7 @@ function service(node: string, { probe, container }: InspectedMachine): DoctorIt
   const start = startAdvice(node, 'Start it');
   const hasJournal = probe?.runner !== 'itself' && !probe?.withoutRoot;
   const advice = hasJournal
-    ? `${start}\nWhy it did not start: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
+    ? `${start}\nWhy it is not running: ${commandOnMachine(node, ['journalctl', '-u', unit])}`
     : start;
   const slowBoot = slowBootWarning(probe?.boot);
   if (probe?.bootLoop)

@@ -56,11 +56,15 @@ async function describeMemory({ node: { api }, overview }: AnsweringNode, node: 
     .toSorted((a, b) => heldBytes(b) - heldBytes(a));
   return [
     ...(parts.length === 0 ? [] : [`The largest parts of the memory of ${node}: ${parts.join(', ')}`]),
+    ...(parts.some((part) => part.startsWith('reserved_unallocated ')) ? [unallocated] : []),
     ...(largest.length === 0 ? [] : [`The largest queues on ${node}: ${largest.join(', ')}`]),
     ...(holder === undefined ? [] : await describeHolders(api, holder)),
     `Each queue, connection and channel takes memory, even if idle. In the cluster: ${counts.join(', ')}`,
   ];
 }
+
+const unallocated =
+  'reserved_unallocated is memory that the operating system counts for the broker, beyond what Erlang reports as allocated.';
 
 const heldBytes = (queue: Queue): number => Number(queue.message_bytes_unacknowledged ?? 0);
 

@@ -71,7 +71,8 @@ const alarmTexts: Readonly<Record<Alarm['resource'], (node: string) => Pick<Heal
   disk: (node) => ({
     problem: 'has a disk alarm: publishers are blocked in the whole cluster',
     advice: lines(
-      `Free up space on its data disk, or lower the limit: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
+      'Free up space on its data disk: consume or purge long queues, delete old logs, or enlarge the disk.',
+      `Lowering the limit only buys time, because publishers then fill the disk further: ${commandToType('set_disk_free_limit', ['BYTES'], { node })}`,
       'Do not delete files in its data directory: that damages the queues.',
     ),
   }),
@@ -136,7 +137,10 @@ const usage: readonly Measure[] = [
     check: 'disk',
     of: ({ disk_free: free, disk_free_limit: limit }) =>
       free === undefined || limit === undefined ? undefined : (free - limit) / 1e6,
-    problem: (value) => `has ${value} MB of disk left until publishers are blocked`,
+    problem: (value) =>
+      value.startsWith('-')
+        ? 'has no disk space left above the limit at which publishers are blocked'
+        : `has ${value} MB of disk left until publishers are blocked`,
     advice: () => 'Free up space on its data disk, or move the data to a larger disk.',
   },
   {

@@ -79,7 +79,11 @@ async function findUnroutable({ node, overview }: AnsweringNode, { limits, hasNo
     explained < amount * 0.8 &&
     leaking.some(({ name }) => name === '');
   const fate = returned === 0 ? 'dropped' : dropped === 0 ? 'returned' : 'dropped or returned';
-  const what = rate > 0 ? `messages a second reach no queue and are ${fate}` : `messages were ${fate} ${recently}`;
+  const [flowing, past] =
+    formatNumber(amount) === '1'
+      ? ['message a second reaches no queue and is', 'message was']
+      : ['messages a second reach no queue and are', 'messages were'];
+  const what = rate > 0 ? `${flowing} ${fate}` : `${past} ${fate} ${recently}`;
   const where = exchanges.map(({ vhost, name }) => queueName(vhost, name || '(default)'));
   const [worst] = exchanges;
   return noteOrFinding(limits, {

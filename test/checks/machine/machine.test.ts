@@ -72,3 +72,9 @@ test('warns of a lack of file descriptors, which the log has only as a warning',
   const log = '2026-11-29 [warning] <0.9.0> Ranch acceptor reducing accept rate: out of file descriptors\n';
   expect(findingLines({ log })).toEqual(['warning log: the broker has recently run out of file descriptors']);
 });
+
+test('does not say that a killed broker failed to start', () => {
+  const probe = { ...active, service: 'failed', result: 'signal', processes: 0 } as const;
+  const { items } = checkMachine('rabbit@mq3', { items: [], facts: healthy, probe });
+  expect(items.find(({ name }) => name === 'service')?.advice).toMatch(/Why it is not running: .*journalctl/);
+});

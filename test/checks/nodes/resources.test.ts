@@ -44,6 +44,12 @@ test.each([
     { disk_free: 100e6, disk_free_limit: 50e6 },
     ['critical disk rabbit@mq1: has 50 MB of disk left until publishers are blocked (less than 128 MB)'],
   ],
+  [
+    { disk_free: 49e6, disk_free_limit: 50e6 },
+    [
+      'critical disk rabbit@mq1: has no disk space left above the limit at which publishers are blocked (less than 128 MB)',
+    ],
+  ],
   [{ mem_used: undefined, disk_free: undefined, fd_used: undefined }, []],
 ] as const)('%j', async (row, lines) => {
   expect(findingLines(await healthOf([{ row }]))).toEqual(lines);
@@ -80,4 +86,23 @@ test.each([
     expect(report.notChecked).toMatchObject([{ check, node: 'rabbit@mq1' }]);
     expect(report.passed).not.toContain(check);
   }
+});
+
+test('advises freeing space before a lower disk limit', async () => {
+  const answers = { 'GET health/checks/alarms': failed({ alarms: [{ node: three[0], resource: 'disk' }] }) };
+  const { findings } = await healthOf([{ answers }]);
+  expect(findings[0]?.advice).toMatch(/^Free up space.*\n.*only buys time.*set_disk_free_limit BYTES$/m);
+});
+
+test.each([
+  ['reserved_unallocated', true],
+  ['binary', false],
+])('explains reserved_unallocated only if it is shown: %s', async (part, isExplained) => {
+  const answers = {
+    'GET health/checks/alarms': failed({ alarms: [{ node: three[0], resource: 'memory' }] }),
+    'GET nodes/rabbit%40mq1': { memory: { [part]: 92e6, total: { rss: 92e6 } } },
+  };
+  const { findings } = await healthOf([{ answers }], { diagnoses: true, apiOnly: true });
+  expect(findings[0]?.advice).toContain(`${part} 92 MB`);
+  expect(findings[0]?.advice.includes('reserved_unallocated is memory')).toBe(isExplained);
 });

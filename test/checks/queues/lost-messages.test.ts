@@ -39,6 +39,14 @@ describe('unroutable', () => {
     expect(await judged(answersFor('events'))).toEqual(['warning']);
   });
 
+  it('counts one message in the singular', async () => {
+    const plain = answersFor('events');
+    const overview = { ...(plain['GET overview'] as object), message_stats: rates({ drop_unroutable: 1 }) };
+    const answers = { ...plain, 'GET overview': overview };
+    const { notes = [] } = await healthOf([{ answers }], { diagnoses: true, apiOnly: true });
+    expect(notes[0]?.problem).toMatch(/^1 message a second reaches no queue and is dropped;/);
+  });
+
   it('is no warning where it may be direct replies', async () => {
     expect(await judged(answersFor(''))).toEqual(['ok']);
     expect(await judged(answersFor('', '4.2.5'))).toEqual(['warning']);

@@ -44,7 +44,7 @@ withLab('trixie', 'the advice about messages that get lost', (lab) => {
     await follow('declare_binding --source --destination --routing-key', report, {
       fill: { QUEUE: 'kept', KEY: 'unbound' },
     });
-    await expectGone('a second reach no queue', report);
+    await expectGone('a second reach', report);
   });
 
   test('a consumer ends the growth of a queue', async () => {
