@@ -39,6 +39,7 @@ test('leaves out restarts and the warnings of healthy brokers, but not a member 
   const log = [
     logged('before the boot', 900),
     logged('Server startup complete; 3 plugins started.', 800, 'info'),
+    logged('Cannot forward any dead-letter messages', 799),
     logged('Channel is stopping with 2 pending publisher confirms', 700),
     logged('rabbit on node rabbit@b down', 600, 'info'),
     logged('during the restart', 550),
@@ -47,7 +48,11 @@ test('leaves out restarts and the warnings of healthy brokers, but not a member 
     logged('rabbit on node rabbit@c down', 400, 'info'),
     logged('while it is away', 300),
   ];
-  expect(summary(log.join(''))).toEqual(['1 while it is away', '1 ** Node rabbit@b not responding **']);
+  expect(summary(log.join(''))).toEqual([
+    '1 while it is away',
+    '1 ** Node rabbit@b not responding **',
+    '1 Cannot forward any dead-letter messages',
+  ]);
 });
 
 test('the three reports of a crash are one group with its reason', () => {
