@@ -43,6 +43,24 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     }
   });
 
+  // This comes before the partition, after which two nodes would run the link.
+  test('a federated exchange without its link, and a link without its exchange', async () => {
+    const exchange = `{ok, X} = rabbit_exchange:lookup(${resource('far', 'exchange')})`;
+    await evaluate(0, `${exchange}, rabbit_federation_exchange_link_sup_sup:stop_child(X).`);
+    await evaluate(
+      0,
+      `rpc:multicall(rabbit_federation_status, remove_exchange_or_queue, [${resource('far', 'exchange')}]).`,
+    );
+    await follow('eval', health());
+    await expectGone('no node runs: exchange far in shop from upstream far', health());
+    await evaluate(
+      0,
+      `rabbit_db_exchange:update(${resource('far', 'exchange')}, fun(X) -> setelement(9, X, undefined) end), ok.`,
+    );
+    await follow('eval', health());
+    await expectGone('no policy asks for them: exchange far in shop', health());
+  });
+
   test('replicas whose queues were deleted during a partition, and some declared again', async () => {
     const again = ['again1', 'again2', 'again3'];
     const publish = (name: string) =>
@@ -89,23 +107,6 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     await evaluate(0, `rabbit_db_queue:delete(${resource('events')}, normal), ok.`);
     await follow('eval', health());
     await expectGone('shop_events', health());
-  });
-
-  test('a federated exchange without its link, and a link without its exchange', async () => {
-    const exchange = `{ok, X} = rabbit_exchange:lookup(${resource('far', 'exchange')})`;
-    await evaluate(0, `${exchange}, rabbit_federation_exchange_link_sup_sup:stop_child(X).`);
-    await evaluate(
-      0,
-      `rpc:multicall(rabbit_federation_status, remove_exchange_or_queue, [${resource('far', 'exchange')}]).`,
-    );
-    await follow('eval', health());
-    await expectGone('no node runs: exchange far in shop from upstream far', health());
-    await evaluate(
-      0,
-      `rabbit_db_exchange:update(${resource('far', 'exchange')}, fun(X) -> setelement(9, X, undefined) end), ok.`,
-    );
-    await follow('eval', health());
-    await expectGone('no policy asks for them: exchange far in shop', health());
   });
 
   test('a shovel that runs without its definition', async () => {
