@@ -1,7 +1,7 @@
 import { isFound } from '../../api/refusals.js';
 import { whoAmI } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
-import { CheckFailed, Locked } from '../../errors.js';
+import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { type Engine, Paused } from '../../runs/engine/engine.js';
 import type { Abort, ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
 import { noteApplications } from '../../runs/steps/watch-applications.js';
@@ -123,9 +123,14 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
     await endShovels(run);
     const mayUndo = run.isReversible && run.record.access !== undefined && !run.record.aborting;
     const failure = mayUndo && error instanceof Paused ? await undoAttempt(run, error) : error;
-    const { access, aborting } = run.record;
+    const { access, aborting, done, way } = run.record;
+    const isSplit = error instanceof CliError && error.accept?.override === 'lost-changes';
     const until = aborting ? `this succeeds: ${run.command('abort')}` : 'you resume or abort this run';
     if (access !== undefined) run.warn(`clients cannot connect to ${access.vhost} until ${until}`);
+    else if (isSplit && way === 'in-place' && done.includes('move-out'))
+      run.warn(
+        `if the partition began during the downtime, clients cannot connect to ${vhost} on one side of it until it has healed and ${until}`,
+      );
     throw failure;
   }
 }
