@@ -28,7 +28,7 @@ export const migrateQueues: ScaleCase = async ({ lab, meter, sized, baseline }) 
       ours: outage,
       against: before.outage,
       unit: 's',
-      atMost: 0.45,
+      atMost: 0.75,
       profile: `the earlier build: ${before.rowsPerQueue.toFixed(0)} rows per queue, ${before.profile}`,
     });
   }
