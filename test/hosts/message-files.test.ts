@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { compareVersions } from '../../src/versions/capabilities.js';
 import { installMissing } from '../lab/debian-packages.js';
 import { rabbitVersionAt } from '../lab/management.js';
+import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../runner/tiers.js';
 import { withPeer } from './cluster-of-two.js';
@@ -51,6 +52,12 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
     await Promise.all([scene.declare('stream', 'stream'), scene.declare('copy', 'classic')]);
     await done('load-messages --queue stream', linesOf(upTo(2)));
     await scene.otherClient('samples', 'stream', 'stream');
+    // The dump reads the replica on the second node, which may still be starting.
+    await until('the replicas to have all messages', async () => {
+      const members = JSON.parse((await done('stream_status stream --formatter json')).stdout);
+      expect(members).toMatchObject([{ offset: 6 }, { offset: 6 }]);
+      return true;
+    });
     const { stdout } = await done('dump-messages stream --offset 1');
     expect(stdout.match(/"offset":\d+/g)).toEqual(upTo(6).map((index) => `"offset":${index + 1}`));
     await done('load-messages --queue copy', stdout);
