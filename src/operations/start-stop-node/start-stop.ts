@@ -3,6 +3,7 @@ import { stopwatch, systemClock } from '../../async/clock.js';
 import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
 import { isApplicationRunning } from '../../checks/facts/views.js';
 import { joinNames, messageOf, queueName } from '../../checks/finding.js';
+import { listRepairable } from '../../checks/inventory/ask-node.js';
 import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import { deletedMetadata } from '../../checks/machine/metadata-files.js';
 import { federation } from '../../checks/preflight/federation.js';
@@ -191,7 +192,12 @@ async function findBroker(
 
 /** Throws if stopping the node would break a majority. Skipped if RabbitMQ is not running there. */
 async function assertNotQuorumCritical(member: Member, probe: BrokerProbe): Promise<void> {
-  const critical = await criticalQueuesOf(member, probe);
+  const reported = await criticalQueuesOf(member, probe);
+  if (reported.length === 0) return;
+  // RabbitMQ also names the queues whose replica on this very node is dead. The stop takes nothing from them.
+  const differences = (await listRepairable(member.node).catch(asUnknown)) ?? [];
+  const dead = new Set(differences.filter(({ kind }) => kind === 'dead').map(({ vhost, name }) => `${vhost}\0${name}`));
+  const critical = reported.filter(({ vhost, name }) => !dead.has(`${vhost}\0${name}`));
   if (critical.length === 0) return;
   const names = joinNames(critical.map(({ vhost, name }) => queueName(vhost, name)));
   throw new CheckFailed(`these queues would be unavailable without ${member.name}: ${names}`, {

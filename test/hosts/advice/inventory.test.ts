@@ -137,6 +137,17 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     expect(await awaitText(health(), 'nodes run')).not.toContain('does not vote');
   });
 
+  test('a replica of a quorum queue that has only crashed', async () => {
+    await evaluate(
+      1,
+      `${lookUp('kept-quorum')}, {G, _} = amqqueue:get_pid(Q), ra:stop_server(quorum_queues, {G, node()}).`,
+    );
+    await awaitText(health(), 'its replicas of these quorum queues do not: kept-quorum');
+    await expect(run('stop-node', host(2).node, '--yes')).rejects.toThrow('would be unavailable');
+    await follow('start-node', health(), { before: () => follow('stop-node', health(), { confirm }) });
+    await expectGone('kept-quorum', health());
+  });
+
   test('a replica of a stream whose files are unreadable', async () => {
     outputOf('chmod', await host(1).run(['sh', '-c', 'chmod 0 /var/lib/rabbitmq/mnesia/*/stream/shop_kept*/*']));
     await evaluate(1, '[exit(Pid, kill) || {_, Pid, _, _} <- supervisor:which_children(osiris_server_sup)].');
