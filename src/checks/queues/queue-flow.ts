@@ -55,6 +55,17 @@ interface Suspect {
   readonly deadLetterExchange: string | undefined;
 }
 
+/** How a queue without consumers is used, or undefined if it has some. A delay queue has no consumer by design. */
+export function withoutConsumers(queue: Queue): 'delay' | 'polled' | 'unread' | undefined {
+  if (queue.consumers !== 0) return undefined;
+  if ((rateOf(queue.message_stats, 'deliver_get') ?? 0) > 0) return 'polled';
+  const policy = asRecord(queue.effective_policy_definition);
+  const { exchange } = deadLetterRoute(queue.arguments, policy);
+  return exchange !== undefined && Number.isFinite(limitOf('message-ttl', queue.arguments, policy))
+    ? 'delay'
+    : 'unread';
+}
+
 /** Collects suspects during the scan of all queues, and then judges them. */
 export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNotes }: Snapshot) {
   const version = overview.rabbitmq_version ?? '';
@@ -77,13 +88,8 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
       if (heldIn(queue) > 0) held.push(queue);
       if (totalOf(queue, 'messages_unacknowledged') > 0) holding.push(queue);
       full.push(...asFull(queue, version));
-      const policy = asRecord(queue.effective_policy_definition);
-      const { exchange } = deadLetterRoute(queue.arguments, policy);
-      // A queue that only delays its messages has no consumer by design.
-      const isDelay = exchange !== undefined && Number.isFinite(limitOf('message-ttl', queue.arguments, policy));
-      const isPolled = (rateOf(queue.message_stats, 'deliver_get') ?? 0) > 0;
-      if (queue.consumers === 0 && (rateOf(queue, 'messages') ?? 0) > 0 && !isDelay && !isPolled)
-        unconsumed.push(queue);
+      const { exchange } = deadLetterRoute(queue.arguments, asRecord(queue.effective_policy_definition));
+      if (withoutConsumers(queue) === 'unread' && (rateOf(queue, 'messages') ?? 0) > 0) unconsumed.push(queue);
       if (!wantsDrops || exchange === '' || unaccounted(queue, totalOf) <= 0) return;
       // The server does not count what consumers of AMQP 1.0 or MQTT take.
       if (queue.consumers !== 0 && totalOf(queue.message_stats, 'deliver_get') === 0) return;

@@ -36,11 +36,11 @@ import {
   missingMirrorsFinding,
   staleMirrorsFinding,
 } from './mirrors.js';
-import { flowWatcher } from './queue-flow.js';
+import { flowWatcher, withoutConsumers } from './queue-flow.js';
 import { type CriticalQueue, queuesInAnswer } from './quorum.js';
 import { stillThere } from './second-look.js';
 import { stuckChecks } from './stuck-texts.js';
-import { type Doubt, type Doubts, stuckWatcher } from './stuck-work.js';
+import { type Doubts, stuckWatcher } from './stuck-work.js';
 
 /** The checks that need the rates of queues. */
 export const flowChecks = ['dropped', 'unconsumed', 'unaccounted', 'full', ...stuckChecks] as const;
@@ -192,13 +192,15 @@ function thresholdFindings(
   const level = levelOf(check, most, limits);
   if (level === 'ok') return [];
   const streams = sorted.filter(({ isStream }) => isStream).map(({ queue }) => queue);
-  const doubtOf = (queue: Queue) =>
-    doubts.get(queue) ?? (check === 'queue-length' && queue.consumers === 0 ? 'none' : undefined);
-  const namesWith = (doubt: Doubt | 'none' | undefined) =>
+  const doubtOf = (queue: Queue) => {
+    const use = check === 'queue-length' ? withoutConsumers(queue) : undefined;
+    return doubts.get(queue) ?? (use === 'polled' ? undefined : use);
+  };
+  const namesWith = (doubt: ReturnType<typeof doubtOf>) =>
     joinQueueNames(
       sorted.filter(({ queue, isStream }) => !isStream && doubtOf(queue) === doubt).map(({ queue }) => queue),
     );
-  const unconsumed = namesWith('none');
+  const [unconsumed, delaying] = [namesWith('unread'), namesWith('delay')];
   const [stuck, unknown, others] = [namesWith('stuck'), namesWith('unknown'), namesWith(undefined)];
   const shown = joinTexts(
     sorted,
@@ -217,7 +219,9 @@ function thresholdFindings(
         stuck !== '' && `The consumers of ${stuck} are stuck: repair them first.`,
         unknown !== '' && `Check first whether the consumers of ${unknown} work.`,
         unconsumed !== '' &&
-          `No consumer is subscribed to ${unconsumed}. Start one, or set a limit by policy if old messages may be lost.`,
+          `No consumer is subscribed to ${unconsumed}. Start one, or set a limit by policy if you can accept losing old messages.`,
+        delaying !== '' &&
+          `The messages in ${delaying} are dead-lettered when they expire. If that is a delay before a retry, add no consumer or length limit: find out why so many messages are retried.`,
         others !== '' && advice[check](others),
         check === 'queue-length' && streams.length < sorted.length && listConsumers(),
         streams.length > 0 && streamAdvice(streams),
@@ -228,7 +232,7 @@ function thresholdFindings(
 
 const advice = {
   'queue-length': (names: string) =>
-    `If the consumers of ${names} work, add more or faster ones, or a limit by policy if old messages may be lost.`,
+    `If the consumers of ${names} work, add more or faster ones, or a limit by policy if you can accept losing old messages.`,
   unacknowledged: () =>
     lines(
       `Consumers take messages and do not acknowledge them: ${commandToType('list_channels', ['name', 'prefetch_count', 'messages_unacknowledged'])}`,

@@ -70,6 +70,14 @@ it('says that a long queue has no consumer', async () => {
   expect(long).toMatch(/^No consumer is subscribed to q\. Start one.*\nList the consumers.*$/);
 });
 
+it('advises no consumer for a long delay queue', async () => {
+  const delay = { 'x-message-ttl': 60_000, 'x-dead-letter-exchange': 'work' };
+  const { long } = await judged(
+    answersFor({ held: () => 0 }, { consumers: 0, consumer_details: [], arguments: delay }),
+  );
+  expect(long).toMatch(/^The messages in q are dead-lettered when they expire\..*\nList the consumers.*$/);
+});
+
 describe('a stalled queue', () => {
   it('gets no advice to limit it where notes are not shown', async () => {
     expect((await judged(answersFor({}), { diagnoses: false })).long).toMatch(
