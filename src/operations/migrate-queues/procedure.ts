@@ -11,6 +11,7 @@ import { buildBeside } from './beside.js';
 import { endShovels } from './end-shovels.js';
 import { emptyVhost, reopenVhost } from './finish.js';
 import { convertInPlace } from './in-place.js';
+import { MemberFault } from './members.js';
 import { MigrationRun, quorumCountSeconds } from './migration-run.js';
 import { noteEarlierDeletions } from './old-replicas.js';
 import type { MigrationRunPlan } from './options.js';
@@ -106,6 +107,11 @@ async function openRun(
   return { run, stage: isOver ? 'over' : 'new' };
 }
 
+const isSplit = (error: unknown): boolean =>
+  error instanceof MemberFault
+    ? error.fault === 'split'
+    : error instanceof CliError && (error.accept?.override === 'lost-changes' || isSplit(error.cause));
+
 /** Gives rabbitctl's user access for the work. If it stops, ends its shovels, and says if clients are out. */
 async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>): Promise<ClosingWords> {
   const { vhost, into = vhost } = run.record;
@@ -123,11 +129,10 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
     await endShovels(run);
     const mayUndo = run.isReversible && run.record.access !== undefined && !run.record.aborting;
     const failure = mayUndo && error instanceof Paused ? await undoAttempt(run, error) : error;
-    const { access, aborting, done, way } = run.record;
-    const isSplit = error instanceof CliError && error.accept?.override === 'lost-changes';
+    const { access, aborting, done, way, windowSeconds } = run.record;
     const until = aborting ? `this succeeds: ${run.command('abort')}` : 'you resume or abort this run';
     if (access !== undefined) run.warn(`clients cannot connect to ${access.vhost} until ${until}`);
-    else if (isSplit && way === 'in-place' && done.includes('move-out'))
+    else if (isSplit(error) && way === 'in-place' && (done.includes('move-out') || windowSeconds !== undefined))
       run.warn(
         `if the partition began during the downtime, clients cannot connect to ${vhost} on one side of it until it has healed and ${until}`,
       );
