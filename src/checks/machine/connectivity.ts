@@ -156,7 +156,7 @@ async function checkConnection(from: Node, { node, machine }: InspectedNode): Pr
   if (code === 127) return skipped(node.name, 'not tested: the machine has no bash');
   // Without a unit of its own, epmd ends with the broker. A refusal then says nothing about the network.
   const isStopped = machine.probe?.service === 'failed' || machine.probe?.service === 'inactive';
-  if (isStopped && machine.facts?.isEpmdStopped && /^closed 4369$/m.test(stdout) && !/^timeout$/m.test(stdout))
+  if (isStopped && machine.facts?.isEpmdStopped && /^closed 4369$/m.test(stdout) && !/^unreachable$/m.test(stdout))
     return skipped(node.name, 'not tested: neither that node nor its epmd is running');
   const why = machine.facts === undefined ? 'the port of the node is unknown' : 'the node is not running';
   return connectionDiagnosis(node.name, host, stdout, port === undefined ? ` (epmd only: ${why})` : '');
@@ -169,7 +169,9 @@ address=$(getent hosts "$host" | awk '{ print $1; exit }')
 [ -n "$address" ] || { echo unresolved; exit 0; }
 echo "address $address"
 for port; do
-  timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>/dev/null || { [ $? != 124 ] || echo timeout; echo "closed $port"; }
+  error=$(LC_ALL=C timeout 4 bash -c "exec 3<>/dev/tcp/$host/$port" 2>&1) && continue
+  case $error in *refused*) ;; *) echo unreachable ;; esac
+  echo "closed $port"
 done
 `;
 

@@ -39,7 +39,7 @@ test('reports an unresolved name, a closed port and a machine that cannot probe'
 test.each([
   ['failed', true, '', 'skipped rabbit@mq2: not tested: neither that node nor its epmd is running'],
   ['inactive', true, '', 'skipped'],
-  ['failed', true, 'timeout\n', 'failed'],
+  ['failed', true, 'unreachable\n', 'failed'],
   ['failed', false, '', 'failed'],
   ['active', true, '', 'failed'],
 ])(
