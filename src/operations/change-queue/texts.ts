@@ -24,14 +24,15 @@ export function changeLines(
 ): readonly string[] {
   if (queues.length === 0) return [];
   const keys = queues.map(asPolicyKeys);
+  const about = bytes === null ? 'at least' : 'about';
   return [
     ...firstLines(queues, queueLines, 10),
     ...firstLines(copies, copyLines),
     '',
-    `All clients of virtual host ${name} are disconnected for ${bytes === null ? 'at least' : 'about'} ${duration(seconds)}. ${lockOutText}`,
+    `All clients of virtual host ${name} are disconnected for ${about} ${duration(seconds)}. ${lockOutText}`,
     ...(secondsWithTool < seconds
       ? [
-          `If rabbitctl can run RabbitMQ's tools on a node, for example over SSH, the downtime is only about ${duration(secondsWithTool)}.`,
+          `If rabbitctl can run RabbitMQ's tools on a node, for example over SSH, the downtime is shorter: ${about} ${duration(secondsWithTool)}.`,
         ]
       : []),
     'Afterwards, a client that still declares the old arguments or type is refused with error 406.',
