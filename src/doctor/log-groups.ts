@@ -125,8 +125,8 @@ function restartsIn(all: readonly Logged[]): (logged: Logged) => boolean {
 }
 
 /**
- * No restart causes these. A member that is cut off also goes down and comes up. And a queue reports stuck dead letters
- * only once, when it gets a new leader.
+ * These count also during a restart. A member that is cut off also goes down and comes up. And a queue reports stuck
+ * dead letters only once, when it gets a new leader.
  */
 const notOfRestarts =
   /^(?:\*\* Node \S+ not responding|Mnesia\(\S+ \*\* ERROR|Partial partition|Cluster minority|Cannot forward any dead-letter)/;
