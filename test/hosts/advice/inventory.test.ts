@@ -149,6 +149,10 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
   });
 
   test('a replica of a stream whose files are unreadable', async () => {
+    // A replica without messages would replace its files.
+    await run('publish_message', '-p', 'shop', '--routing-key', 'kept-stream', '--payload', 'x');
+    const stored = ['sh', '-c', 'find /var/lib/rabbitmq/mnesia/*/stream/shop_kept* -name "*.segment" -size +8c'];
+    await until('the replica to store the message', async () => (await host(1).run(stored)).stdout !== '');
     outputOf('chmod', await host(1).run(['sh', '-c', 'chmod 0 /var/lib/rabbitmq/mnesia/*/stream/shop_kept*/*']));
     await evaluate(1, '[exit(Pid, kill) || {_, Pid, _, _} <- supervisor:which_children(osiris_server_sup)].');
     await follow(['delete_replica', 'add_replica'], health(), { seconds: 30 });

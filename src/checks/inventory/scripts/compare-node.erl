@@ -55,9 +55,11 @@ LeftReplicas = fun(Quorum) ->
     Directory <- [try ra_env:server_data_dir(quorum_queues, Id) catch error:undef -> ra_env:server_data_dir(Id) end],
     {ok, #{machine := {_, _, #{queue_resource := Name}}}} <- [catch ra_log:read_config(Directory)]]
 end,
+%% A replica that cannot start is started again many times a second, so only a process that lasts counts.
 Streams = fun(Declared) ->
-  Running = maps:from_list([{iolist_to_binary(Id), true} || whereis(osiris_server_sup) =/= undefined,
-    {Id, Pid, _, _} <- supervisor:which_children(osiris_server_sup), is_pid(Pid)]),
+  Started = [{Id, Pid} || whereis(osiris_server_sup) =/= undefined, {Id, Pid, _, _} <- supervisor:which_children(osiris_server_sup), is_pid(Pid)],
+  Started =:= [] orelse timer:sleep(100),
+  Running = maps:from_list([{iolist_to_binary(Id), true} || {Id, Pid} <- Started, is_process_alive(Pid)]),
   ById = maps:from_list([{iolist_to_binary(Id), Q} || Q <- Declared, #{name := Id} <- [amqqueue:get_type_state(Q)]]),
   [{dead_stream, amqqueue:get_name(Q), ""} || {Id, Q} <- maps:to_list(ById), not maps:is_key(Id, Running), lists:member(Me, Homes(Q)), IsServed(Q)] ++
   [{left_stream, Named(Id), ""} || Id <- maps:keys(Running), not maps:is_key(Id, ById)]
