@@ -48,12 +48,16 @@ export async function checkQuorum(
     found.push({ ...finding, lasting: 'structural', objects: queueSubjects(structural), problem, advice });
   }
   if (degraded.length > 0) {
-    const problem = `queues would lose their majority without this node: ${joinQueueNames(degraded)}`;
+    const problem = `queues would lose their majority without this node: ${joinQueueNames(degraded.toSorted(byName))}`;
     const advice = `Their other replicas are down or behind: bring those back, and stop no other node until then.\nTo find them: ${commandToType('doctor')}`;
     found.push({ ...finding, lasting: 'transient', objects: queueSubjects(degraded), problem, advice });
   }
   return found;
 }
+
+/** Each node has its own order, and a report merges only equal texts. The parts of RabbitMQ come last. */
+const byName = (a: CriticalQueue, b: CriticalQueue): number =>
+  Number(a.vhost === '') - Number(b.vhost === '') || a.vhost.localeCompare(b.vhost) || a.name.localeCompare(b.name);
 
 type Placements = typeof listPlacements;
 

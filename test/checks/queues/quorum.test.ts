@@ -63,3 +63,15 @@ it('offers a restart for a replica that may only have crashed', async () => {
   const { findings } = await healthOf([{ answers }, { answers }, { answers, tools }], { skip, diagnoses: true });
   expect(findings[0]?.advice).toMatch(/file descriptors.*stop-node rabbit@mq3.*start-node rabbit@mq3.*repair-node/s);
 });
+
+it('names the queues in the same order for every node, and the parts of RabbitMQ last', async () => {
+  const named = [
+    { name: 'khepri', virtual_host: '(not applicable)' },
+    ...['orders', 'mail'].map((name) => ({ name, virtual_host: '/' })),
+  ];
+  const nodes = [named, named.toReversed(), named].map((critical) => ({
+    answers: { ...answers, 'GET health/checks/node-is-quorum-critical': failed({ queues: critical }) },
+  }));
+  const lines = findingLines(await healthOf(nodes, { skip }));
+  expect(lines.map((line) => line.split('this node: ')[1])).toEqual(Array(3).fill('mail, orders, khepri'));
+});
