@@ -9,13 +9,15 @@ export type Kind =
   | 'dead'
   /** A replica of a quorum queue runs, but does not follow its leader. Its directory. */
   | 'stuck'
+  /** The stream's id. */
   | 'dead_stream'
-  /** A classic queue has no process. */
+  /** A classic queue has no process. The id of its last one. */
   | 'dead_queue'
   /** A replica runs for a quorum queue that is deleted, or that has removed it. Its directory. */
   | 'left_replica'
   /** The name is the stream's id. */
   | 'left_stream'
+  /** The id of the process. */
   | 'left_queue'
   /** No member has a copy of the queue. A former member that had one. */
   | 'homeless'

@@ -61,15 +61,15 @@ Streams = fun(Declared) ->
   Started =:= [] orelse timer:sleep(100),
   Running = maps:from_list([{iolist_to_binary(Id), true} || {Id, Pid} <- Started, is_process_alive(Pid)]),
   ById = maps:from_list([{iolist_to_binary(Id), Q} || Q <- Declared, #{name := Id} <- [amqqueue:get_type_state(Q)]]),
-  [{dead_stream, amqqueue:get_name(Q), ""} || {Id, Q} <- maps:to_list(ById), not maps:is_key(Id, Running), lists:member(Me, Homes(Q)), IsServed(Q)] ++
+  [{dead_stream, amqqueue:get_name(Q), Id} || {Id, Q} <- maps:to_list(ById), not maps:is_key(Id, Running), lists:member(Me, Homes(Q)), IsServed(Q)] ++
   [{left_stream, Named(Id), ""} || Id <- maps:keys(Running), not maps:is_key(Id, ById)]
 end,
 %% Each classic queue has a supervisor of its own. Links cannot block, as a call to a busy supervisor would.
 Linked = fun(Pid) -> case process_info(Pid, links) of {links, Links} -> [P || P <- Links, is_pid(P), node(P) =:= Me]; _ -> [] end end,
 Classic = fun(Declared) ->
   Own = maps:from_list([{Pid, Q} || Q <- Declared, Pid <- [amqqueue:get_pid(Q)], is_pid(Pid), node(Pid) =:= Me]),
-  [{dead_queue, amqqueue:get_name(Q), ""} || {Pid, Q} <- maps:to_list(Own), not is_process_alive(Pid), IsServed(Q)] ++
-  [{left_queue, Name, ""} || Vhost <- rabbit_vhost:list_names(), rabbit_vhost_sup_sup:is_vhost_alive(Vhost),
+  [{dead_queue, amqqueue:get_name(Q), pid_to_list(Pid)} || {Pid, Q} <- maps:to_list(Own), not is_process_alive(Pid), IsServed(Q)] ++
+  [{left_queue, Name, pid_to_list(Pid)} || Vhost <- rabbit_vhost:list_names(), rabbit_vhost_sup_sup:is_vhost_alive(Vhost),
     {ok, Top} <- [catch rabbit_amqqueue_sup_sup:find_for_vhost(Vhost)], Sup <- Linked(Top), Pid <- Linked(Sup), Pid =/= Top,
     not maps:is_key(Pid, Own), {dictionary, Keys} <- [process_info(Pid, dictionary)],
     {process_name, {rabbit_amqqueue_process, Name}} <- Keys]
@@ -116,7 +116,7 @@ Look = fun() ->
   end
 end,
 %% A queue that is being declared or deleted differs for a moment, and an application may do that again and again.
-%% So a difference counts only if every look of three seconds shows it.
+%% So a difference counts only if every look of three seconds shows it, with the same process or directory.
 Confirm = fun Again(Found, End) ->
   case [One || One <- Found, element(1, One) =/= partial] =:= [] orelse erlang:monotonic_time(millisecond) > End of
     true -> Found;
