@@ -83,7 +83,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     onTestFinished(() => clients.close());
     await clients.longQueue();
     // The statistics show a new consumer later than the length of its queue.
-    await awaitText(['list_consumers'], 'long\t');
+    await awaitText(['list_consumers', '--api-only', 'queue_name', 'prefetch_count'], 'long\t');
     expect(await follow('list_consumers --all-vhosts', health('--queue-length', '2'))).toMatch(/^\/\tlong\t/m);
     expect(
       await follow('list_channels name prefetch_count messages_unacknowledged', health('--unacknowledged', '1')),
