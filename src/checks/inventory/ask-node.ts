@@ -40,6 +40,8 @@ export interface Difference {
   readonly vhost: string;
   readonly name: string;
   readonly detail: string;
+  /** The dead replica has a process but no data, so RabbitMQ counts it towards the majority. */
+  readonly isEmpty?: true;
 }
 
 const question = script('checks/inventory/scripts/compare-node.erl').replace(/\n\s*/g, ' ').trim();
@@ -59,7 +61,7 @@ export async function askDifferences(node: ToolNode): Promise<readonly Differenc
     });
   }
   return [...stdout.matchAll(/^([a-z_]+) ([\w+/=]+) (\S*)$/gm)].map(([, kind, key = '', detail = '']) => ({
-    kind: kind as Kind,
+    ...(kind === 'empty' ? ({ kind: 'dead', isEmpty: true } as const) : { kind: kind as Kind }),
     ...decodeQueue(key),
     detail,
   }));

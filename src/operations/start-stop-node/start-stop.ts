@@ -196,7 +196,11 @@ async function assertNotQuorumCritical(member: Member, probe: BrokerProbe): Prom
   if (reported.length === 0) return;
   // RabbitMQ also names the queues whose replica on this very node is dead. The stop takes nothing from them.
   const differences = (await listRepairable(member.node).catch(asUnknown)) ?? [];
-  const dead = new Set(differences.filter(({ kind }) => kind === 'dead').map(({ vhost, name }) => `${vhost}\0${name}`));
+  const dead = new Set(
+    differences
+      .filter(({ kind, isEmpty }) => kind === 'dead' && !isEmpty)
+      .map(({ vhost, name }) => `${vhost}\0${name}`),
+  );
   const critical = reported.filter(({ vhost, name }) => !dead.has(`${vhost}\0${name}`));
   if (critical.length === 0) return;
   const names = joinNames(critical.map(({ vhost, name }) => queueName(vhost, name)));

@@ -148,6 +148,19 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     await expectGone('kept-quorum', health());
   });
 
+  test('an empty replica that a quorum queue needs for its majority', async () => {
+    const withServer = (index: number, code: string) =>
+      evaluate(index, `${lookUp('kept-quorum')}, Server = {element(1, amqqueue:get_pid(Q)), node()}, ${code}, ok.`);
+    await withServer(0, 'ra:transfer_leadership(Server, Server)');
+    await withServer(2, 'ra:force_delete_server(quorum_queues, Server), rabbit_quorum_queue:recover(<<"shop">>, [Q])');
+    await withServer(1, 'ra:stop_server(quorum_queues, Server)');
+    await expect(run('stop-node', host(2).node, '--yes')).rejects.toThrow('would be unavailable');
+    await awaitText(health(), 'its replicas of these quorum queues do not: kept-quorum');
+    await withServer(1, 'ra:restart_server(quorum_queues, Server)');
+    await run('publish_message', '-p', 'shop', '--routing-key', 'kept-quorum', '--payload', 'x');
+    await expectGone('kept-quorum', health());
+  });
+
   test('a replica of a stream whose files are unreadable', async () => {
     // A replica without messages would replace its files.
     await run('publish_message', '-p', 'shop', '--routing-key', 'kept-stream', '--payload', 'x');

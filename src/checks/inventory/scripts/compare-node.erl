@@ -33,7 +33,7 @@ IsEmpty = fun(Group) ->
   case catch ra:key_metrics({Group, Me}) of #{term := 0, last_index := 0} -> RaftState(Group) =/= recover andalso Leaders(Group) =/= []; _ -> false end
 end,
 DeadReplicas = fun(Quorum) ->
-  [{dead, amqqueue:get_name(Q), Folder(Group)} || {Group, Q} <- maps:to_list(Quorum),
+  [{case whereis(Group) of undefined -> dead; _ -> empty end, amqqueue:get_name(Q), Folder(Group)} || {Group, Q} <- maps:to_list(Quorum),
     whereis(Group) =:= undefined orelse IsEmpty(Group), lists:member(Me, Homes(Q)), IsServed(Q)]
 end,
 %% A replica that has outlived its queue may be unable to follow the leader of a new queue with that name.
