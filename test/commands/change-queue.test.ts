@@ -139,7 +139,7 @@ it.each([
   ['classic', false],
 ])('the plan for a %s queue asks no node tool, and names a shorter downtime with one: %s', async (type, isNamed) => {
   const { plan } = await planned({ type }, { 'x-max-length': 99 });
-  expect(plan.details?.join().includes('over SSH, the downtime is shorter: about')).toBe(isNamed);
+  expect(plan.details?.join().includes('over SSH, the downtime falls to about')).toBe(isNamed);
 });
 
 it('a classic queue loses the arguments of quorum queues, and an earlier release does not see the record', async () => {

@@ -221,7 +221,7 @@ function thresholdFindings(
         unconsumed !== '' &&
           `No consumer is subscribed to ${unconsumed}. Start one, or set a limit by policy if you can accept losing old messages.`,
         delaying !== '' &&
-          `The messages in ${delaying} are dead-lettered when they expire. If that is a delay before a retry, add no consumer or length limit: find out why so many messages are retried.`,
+          `No consumer is subscribed to ${delaying}, where messages are dead-lettered when they expire. If a consumer is missing, start it. If the messages only wait for a retry, add no consumer or length limit: find out why so many are retried.`,
         others !== '' && advice[check](others),
         check === 'queue-length' && streams.length < sorted.length && listConsumers(),
         streams.length > 0 && streamAdvice(streams),

@@ -32,7 +32,7 @@ export function changeLines(
     `All clients of virtual host ${name} are disconnected for ${about} ${duration(seconds)}. ${lockOutText}`,
     ...(secondsWithTool < seconds
       ? [
-          `If rabbitctl can run RabbitMQ's tools on a node, for example over SSH, the downtime is shorter: ${about} ${duration(secondsWithTool)}.`,
+          `If rabbitctl can run RabbitMQ's tools on a node, for example over SSH, ${bytes === null ? 'the minimum downtime falls to' : 'the downtime falls to about'} ${duration(secondsWithTool)}.`,
         ]
       : []),
     'Afterwards, a client that still declares the old arguments or type is refused with error 406.',

@@ -70,12 +70,12 @@ it('says that a long queue has no consumer', async () => {
   expect(long).toMatch(/^No consumer is subscribed to q\. Start one.*\nList the consumers.*$/);
 });
 
-it('advises no consumer for a long delay queue', async () => {
+it('says that a long queue without consumers may be a delay queue', async () => {
   const delay = { 'x-message-ttl': 60_000, 'x-dead-letter-exchange': 'work' };
   const { long } = await judged(
     answersFor({ held: () => 0 }, { consumers: 0, consumer_details: [], arguments: delay }),
   );
-  expect(long).toMatch(/^The messages in q are dead-lettered when they expire\..*\nList the consumers.*$/);
+  expect(long).toMatch(/^No consumer is subscribed to q, .* start it\. .* add no consumer .*\nList the consumers.*$/);
 });
 
 describe('a stalled queue', () => {
