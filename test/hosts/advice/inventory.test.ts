@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { LabHost } from '../../lab/lab-host.js';
 import { until } from '../../lab/until.js';
@@ -26,12 +27,18 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     for (const type of ['classic', 'quorum', 'stream']) await declare(`kept-${type}`, type);
     await until('health to pass', async () => JSON.parse(await run(...health('--json'))).passed.includes('federation'));
     let isOver = false;
-    const churn = ['classic', 'quorum', 'stream'].map(async (type) => {
+    const repeat = async (name: string, type: string, pause: number) => {
       while (!isOver) {
-        await declare(`far-${type}`, type);
-        await ask('DELETE', `queues/shop/far-${type}`);
+        await declare(name, type);
+        await ask('DELETE', `queues/shop/${name}`);
+        await sleep(pause);
       }
-    });
+    };
+    // HTTP cannot tell a queue from the next one of its name, so a look must find the federated ones absent.
+    const churn = [
+      ...['classic', 'quorum', 'stream'].map((type) => repeat(`brief-${type}`, type, 0)),
+      ...['classic', 'quorum'].map((type) => repeat(`far-${type}`, type, 1500)),
+    ];
     try {
       for (let round = 0; round < 3; round += 1) {
         const text = await awaitText(health(), 'nodes run');
