@@ -94,7 +94,7 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     // It can also crash the new replicas. The manual's remedy is to delete such a queue.
     const crashes = await host(0).run(['sh', '-c', 'grep -h "State machine shop_again" /var/log/rabbitmq/*.log']);
     for (const name of again.filter((one) => crashes.stdout.includes(one)))
-      await until(`${name} to be deleted`, () => run('delete_queue', '-p', 'shop', name), { seconds: 60 });
+      await run('delete_queue', '-p', 'shop', name);
     const replicas = `[[maps:with([state, last_applied], ra:key_metrics({G, N})) || N <- [node() | nodes()]] || {ok, Q} <- [rabbit_amqqueue:lookup(R) || R <- [${again.map((name) => resource(name))}]], {G, _} <- [amqqueue:get_pid(Q)]]`;
     try {
       await follow(`repair-node ${host(2).node}`, health(), { confirm });
