@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { LabHost } from '../../lab/lab-host.js';
@@ -6,6 +7,9 @@ import { withLab } from '../../lab/with-lab.js';
 import { asAdministrator } from '../as-administrator.js';
 import { outputOf, toolSays } from '../states.js';
 import { adviceFollower, health } from './follow.js';
+
+const incidents = readFileSync(new URL('../../../docs/incidents.md', import.meta.url), 'utf8');
+const stopOldReplica = /eval '([^']*ra:stop_server[^']*)'/.exec(incidents)?.[1] ?? 'not_in_the_manual:fail().';
 
 withLab('4.2', 'the advice of health about what is declared and what runs', (lab) => {
   const { run, addVhost, follow, awaitText, expectGone } = adviceFollower(lab);
@@ -91,10 +95,12 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
     await awaitText(health(), 'still runs replicas that were deleted');
     // An election decides whether the old replica takes over, gets stuck, or makes the declaration fail.
     await Promise.allSettled(again.map((name) => declare(name, 'quorum')));
-    // It can also crash the new replicas. The manual's remedy is to delete such a queue.
-    const crashes = await host(0).run(['sh', '-c', 'grep -h "State machine shop_again" /var/log/rabbitmq/*.log']);
-    for (const name of again.filter((one) => crashes.stdout.includes(one)))
-      await run('delete_queue', '-p', 'shop', name);
+    // It can also crash the new replicas, at once or later. The manual's remedy must do no harm in the other cases.
+    const records = await evaluate(0, 'rabbit_amqqueue:list_names(<<"shop">>).');
+    const declared = again.filter((name) => records.includes(name));
+    expect(declared).not.toEqual([]);
+    for (const name of declared)
+      await evaluate(2, stopOldReplica.replace('<<"/">>, queue, <<"orders">>', `<<"shop">>, queue, <<"${name}">>`));
     const replicas = `[[maps:with([state, last_applied], ra:key_metrics({G, N})) || N <- [node() | nodes()]] || {ok, Q} <- [rabbit_amqqueue:lookup(R) || R <- [${again.map((name) => resource(name))}]], {G, _} <- [amqqueue:get_pid(Q)]]`;
     try {
       await follow(`repair-node ${host(2).node}`, health(), { confirm });
@@ -104,6 +110,7 @@ withLab('4.2', 'the advice of health about what is declared and what runs', (lab
       await until('the replicas to agree', async () => expect(await evaluate(0, apart)).toBe('[]\n') ?? true, {
         seconds: 15,
       });
+      for (const name of declared) await run('publish_message', '-p', 'shop', '--routing-key', name, '--payload', 'x');
     } finally {
       await Promise.allSettled(again.map((name) => ask('DELETE', `queues/shop/${name}`)));
     }
