@@ -31,7 +31,7 @@ withLab('trixie', 'a named cluster', (lab) =>
       operator.runAs({ env }, '-C', 'lab', ...argv);
     const done = async (...argv: readonly string[]) => {
       const ran = await through({ RABBITCTL_URL: tunnel.url }, ...argv);
-      expect({ argv, ...ran }).toMatchObject({ argv, code: 0 });
+      expect({ argv, ...ran }, ran.stderr).toMatchObject({ argv, code: 0 });
       return ran;
     };
     const join = async ({ node }: LabHost) => {
