@@ -2,7 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.js';
+import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
+import { asAdministrator } from './as-administrator.js';
 import { Operator } from './operator.js';
 import { ensureAlone, members, runningMembers, toolSays } from './states.js';
 
@@ -20,6 +22,11 @@ withLab('trixie', 'a named cluster', (lab) =>
       // Only the identity of the clusters may tell them apart: neither the login nor the cluster name does.
       await toolSays(stranger(), 'change_password', lab().username, lab().password);
       for (const one of [host(0), stranger()]) await toolSays(one, 'set_cluster_name', 'prod');
+      // Without its statistics, a node that has just booted cannot be recognised behind the tunnel.
+      const askFirst = asAdministrator(lab(), host(0));
+      await until('the first statistics', async () =>
+        JSON.stringify(await askFirst('GET', 'nodes')).includes('os_pid'),
+      );
     });
     afterAll(async () => {
       operator?.leave();
