@@ -185,8 +185,8 @@ for (const suite of ['3.13', 'trixie', 'forky'])
     test('a plan that could raise the memory alarm reads nothing, and advises a part', async ({ onTestFinished }) => {
       await Promise.all([declare('heavy', 'classic'), declare('light', 'classic')]);
       const channel = await scene.newChannel();
-      for (const _ of range(6000)) channel.sendToQueue('heavy', Buffer.alloc(11_000), failedIn('light'));
-      await awaitCount('heavy', 6000);
+      for (const _ of range(12_000)) channel.sendToQueue('heavy', Buffer.alloc(11_000), failedIn('light'));
+      await awaitCount('heavy', 12_000);
       const home = await peerOf(lab(), bench.host);
       const node = async () =>
         (await bench.ask('GET', `nodes/${home.node}?memory=true`)) as {
@@ -196,7 +196,8 @@ for (const suite of ['3.13', 'trixie', 'forky'])
       const before = await node();
       const setLimit = (bytes: number) => home.ctl('set_vm_memory_high_watermark', 'absolute', String(bytes));
       onTestFinished(async () => void (await setLimit(before.mem_limit)));
-      await setLimit(before.memory.total.rss + 80e6);
+      // The advice allows for 40% less headroom, which must exceed what the node's memory varies by itself.
+      await setLimit(before.memory.total.rss + 200e6);
       await until('the new limit', async () => (await node()).mem_limit !== before.mem_limit);
       const advice = /in parts: rabbitctl (.*)/.exec(await run('plan heavy --to-origin', 69))?.[1];
       expect(await channel.get('heavy', { noAck: true })).toMatchObject({ fields: { redelivered: false } });
