@@ -4,6 +4,7 @@ import { withOwnLab } from '../lab/with-own-lab.js';
 import { runsTier } from '../runner/tiers.js';
 import { freshCluster, startsOn, type Versions } from './cluster-of-lab.js';
 import { printShare } from './own-share.js';
+import { expectDone } from './run-with-fault.js';
 import { withTraffic } from './traffic-through.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
@@ -26,9 +27,7 @@ withOwnLab({ suite: 'forky', hosts: 3, prefix: 'uf' }, 'RabbitMQ 4.3.6', (lab) =
     const argv = ['rolling-upgrade', '--to', versions?.patch1 ?? '', '--yes'];
     const ran = await withTraffic(lab(), false, () => operator.run(...argv));
     printShare('4.3.6 upgrade', ran.events);
-    expect({ code: ran.code, last: ran.events.at(-1) }, ran.stderr).toMatchObject({
-      ...{ code: 0, last: { event: 'ended', outcome: 'done' } },
-    });
+    expectDone(ran);
     const now = await Promise.all(lab().hosts.map(startsOn));
     expect(now.map((count, index) => count - (starts[index] ?? 0))).toEqual([1, 1, 1]);
   });
@@ -36,8 +35,6 @@ withOwnLab({ suite: 'forky', hosts: 3, prefix: 'uf' }, 'RabbitMQ 4.3.6', (lab) =
   test('a rolling restart loses nothing', async () => {
     const ran = await withTraffic(lab(), false, () => operator.run('rolling-restart', '--yes'));
     printShare('4.3.6 restart', ran.events);
-    expect({ code: ran.code, last: ran.events.at(-1) }).toMatchObject({
-      ...{ code: 0, last: { event: 'ended', outcome: 'done' } },
-    });
+    expectDone(ran);
   });
 });

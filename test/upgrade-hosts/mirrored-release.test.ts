@@ -8,6 +8,7 @@ import { runsTier } from '../runner/tiers.js';
 import { freshCluster, installedOn } from './cluster-of-lab.js';
 import { stateOf } from './host-state.js';
 import { printShare } from './own-share.js';
+import { expectDone } from './run-with-fault.js';
 import { withTraffic } from './traffic-through.js';
 import { UpgradeOperator } from './upgrade-operator.js';
 
@@ -33,9 +34,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
   test.runIf(runsTier('all'))('a rolling restart loses no message of a quorum or a mirrored queue', async () => {
     const ran = await withTraffic(lab(), true, () => operator.run('rolling-restart', '--yes'));
     printShare('3.8.9 restart', ran.events);
-    expect({ code: ran.code, last: ran.events.at(-1) }, ran.stderr).toMatchObject({
-      ...{ code: 0, last: { event: 'ended', outcome: 'done' } },
-    });
+    expectDone(ran);
   });
 
   test('refuses and names a mirrored queue without a synchronised mirror', async () => {
@@ -73,9 +72,7 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
     const argv = ['rolling-upgrade', '--to', later, '--yes', '--allow-unsupported-path'];
     const ran = await withTraffic(lab(), true, () => operator.run(...argv));
     printShare('3.8.9 → 3.10.8', ran.events);
-    expect({ code: ran.code, last: ran.events.at(-1) }, ran.stderr).toMatchObject({
-      ...{ code: 0, last: { event: 'ended', outcome: 'done' } },
-    });
+    expectDone(ran);
     const wanted = `install ok installed ${later}`;
     expect(await Promise.all(lab().hosts.map(installedOn))).toEqual([wanted, wanted, wanted]);
   });
