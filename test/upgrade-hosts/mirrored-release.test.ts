@@ -69,7 +69,8 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab
   });
 
   test('upgrades with --allow-unsupported-path and loses nothing', async () => {
-    const argv = ['rolling-upgrade', '--to', later, '--yes', '--allow-unsupported-path'];
+    // 3.8.9 does not share its statistics with 3.10.8, so only the traffic itself shows that messages flow.
+    const argv = ['rolling-upgrade', '--to', later, '--yes', '--allow-unsupported-path', '--allow-silent-clients'];
     const ran = await withTraffic(lab(), true, () => operator.run(...argv));
     printShare('3.8.9 → 3.10.8', ran.events);
     expectDone(ran);
