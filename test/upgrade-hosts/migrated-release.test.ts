@@ -33,7 +33,8 @@ withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'mg' }, 'migrate-queues on thr
     await scene.fill('orders', 1000);
     const migrated = await operator.run('migrate-queues', 'run', '-p', scene.vhost, '--yes');
     expect(migrated.code, toldBy(migrated)).toBe(0);
-    const target = ['--to', later, '--allow-unsupported-path'];
+    // 3.8.9 does not share its statistics with 3.10.8, so only the traffic itself shows that messages flow.
+    const target = ['--to', later, '--allow-unsupported-path', '--allow-silent-clients'];
     await operator.awaitUnblocked('rolling-upgrade', 'plan', ...target);
     const upgraded = await operator.run('rolling-upgrade', ...target, '--yes');
     expect(upgraded.code, toldBy(upgraded)).toBe(0);
