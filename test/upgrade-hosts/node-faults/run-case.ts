@@ -70,8 +70,10 @@ async function play(strike: Strike, judge: Judge): Promise<void> {
   const awaitEnd = () => Promise.race([running, sleep(patience[operation.over] * 1000, undefined, { ref: false })]);
   let early = await awaitEnd();
   await judge.duringFault(early);
+  let next: string | undefined;
   if (early !== undefined && !isOver(early) && row.ending === 'abort') {
-    running = terminal.type(`${wayOut(early, 'abort')} ${limits(25)}`);
+    next = wayOut(early, 'abort');
+    running = terminal.type(`${next} ${limits(25)}`);
     early = await awaitEnd();
     if (operation.isUntouched) await judge.demand('abort lets the clients in', () => judge.letsIn());
   }
@@ -80,7 +82,7 @@ async function play(strike: Strike, judge: Judge): Promise<void> {
   else await heal(scene, row);
   let said = await running;
   await mendPartition(scene);
-  for (let tries = 0, next: string | undefined; !operation.isNoRun && !isOver(said); tries++) {
+  for (let tries = 0; !operation.isNoRun && !isOver(said); tries++) {
     assert(tries < 3, `the printed commands do not end the run: ${said.lastWords}`);
     if (tries > 0) await mendPartition(scene);
     const repair = tries > 0 && adviceIn(said.lastWords, repairs);
