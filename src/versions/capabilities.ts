@@ -5,7 +5,7 @@
 type Boundary = string | readonly string[];
 
 /** The versions that have a feature. `since` is inclusive, `until` exclusive. */
-interface FeatureRange {
+export interface FeatureRange {
   readonly since?: Boundary;
   readonly until?: Boundary;
   readonly except?: FeatureRange;

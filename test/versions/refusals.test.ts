@@ -78,6 +78,9 @@ it.each([
   ['4.2.5', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-delayed-retry-min': 5 } }, undefined],
   ['4.3.6', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-stream-filter-size-bytes': 32 } }, 'refused'],
   ['4.2.5', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-stream-filter-size-bytes': 32 } }, undefined],
+  ['4.2.7', 'queues', { arguments: { 'x-queue-type': 'classic', 'x-stream-filter-size-bytes': 32 } }, 'refused'],
+  ['4.0.5', 'queues', { arguments: { 'x-queue-type': 'stream', 'x-stream-filter-size-bytes': -1 } }, 'skipped'],
+  ['4.3.6', 'queues', { arguments: { 'x-queue-type': 'stream', 'x-stream-filter-size-bytes': -1 } }, 'refused'],
 ] as const)('%s judges %s with %j as %s', (version, kind, fields, effect) => {
   const object = { vhost: '/', name: 'q', destination: 'q', destination_type: 'queue', ...fields };
   expect(findRefusals(kind, object, { version })[0]?.effect).toBe(effect);

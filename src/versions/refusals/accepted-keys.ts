@@ -2,6 +2,7 @@
 // rabbitmq-server: the policy validators, `declare_args` of rabbit_amqqueue, and the capabilities of each queue type.
 
 import { nearest } from '../../text/nearest.js';
+import type { FeatureRange } from '../capabilities.js';
 
 export interface ValueRule {
   readonly accepts: (value: unknown) => boolean;
@@ -112,12 +113,10 @@ export function nearestPolicyKey(typed: string): string | undefined {
 }
 
 /** Versions outside the range do not check the value. Versions before it do not check the queue type either. */
-export interface QueueArgument extends VersionRange {
+export interface QueueArgument extends FeatureRange {
   readonly value?: ValueRule;
   /** The queue types that accept the argument; all by default. */
   readonly types?: readonly string[];
-  /** The first version in which the other types refuse it, if that is later than `since`. */
-  readonly typesSince?: string;
 }
 
 export const queueArguments = table<QueueArgument>({
@@ -146,6 +145,6 @@ export const queueArguments = table<QueueArgument>({
   'x-queue-version': { value: oneOf(1, 2), types: classic, since: '3.10.0' },
   'x-quorum-initial-group-size': { value: from(0), types: quorum },
   'x-single-active-consumer': { types: notStream },
-  'x-stream-filter-size-bytes': { value: from(0), types: stream, since: '3.13.0', typesSince: '4.3.1' },
+  'x-stream-filter-size-bytes': { value: from(0), types: stream, since: ['4.2.7', '4.3.1'] },
   'x-stream-max-segment-size-bytes': { value: from(0), types: stream, since: '3.9.0' },
 });

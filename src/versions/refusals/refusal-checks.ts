@@ -151,9 +151,7 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
     const known = queueArguments.get(key);
     if (known === undefined || !isInRange(version, { since: known.since ?? '0.0.0' })) return false;
     const isForeign = hasFeature(version, 'arguments_by_queue_type')
-      ? queueTypes.includes(type) &&
-        known.types?.includes(type) === false &&
-        isInRange(version, { since: known.typesSince ?? '0.0.0' })
+      ? queueTypes.includes(type) && known.types?.includes(type) === false
       : type === 'quorum' && oldQuorumLacks(version).includes(key);
     const isTooEarly =
       key === 'x-queue-leader-locator' &&
