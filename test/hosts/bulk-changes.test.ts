@@ -114,7 +114,12 @@ function describeChanges(lab: () => Lab): void {
     const tied = await health();
     expect(tied.notes).toMatchObject([{ check: 'policies', names: [`queue orders-raft in ${shop}`] }]);
     const advised = tied.notes[0].advice.replace(/.*: rabbitctl /s, '"$@" ');
-    expect(await operator.shell(advised)).toMatchObject({ code: 0 });
+    // RabbitMQ may have applied either policy, and the command asks if a queue would get another one.
+    const asked = await operator.shell(advised);
+    if (asked.code !== 0) {
+      expect(asked).toMatchObject({ code: 64, stderr: expect.stringContaining('instead of policy "limit"') });
+      expect(await operator.shell(`${advised} --yes`)).toMatchObject({ code: 0 });
+    }
     expect(await health()).toMatchObject({ notes: [], level: tied.level });
   });
 
