@@ -41,7 +41,7 @@ export default class NodeHealthCheck extends BaseCommand<typeof NodeHealthCheck>
     const answer = await node.api.request('GET', path`healthchecks/node/${node.name}`).catch(recoverFailedResponse);
     const { status, reason } = expectObject<{ readonly status?: string; readonly reason?: unknown }>(node.api, answer);
     if (status !== 'ok') {
-      throw new CheckFailed(`healthcheck failed. Message: ${String(reason)}`, {
+      throw new CheckFailed(`health check failed. Message: ${String(reason)}`, {
         node: node.name,
         exitCode: 70,
         sameInJson: true,

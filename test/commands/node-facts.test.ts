@@ -179,7 +179,7 @@ describe('checks', () => {
   it('node_health_check reads the body, not the status, and sends no request since 4.0', async () => {
     const answers = { ...booted, 'GET healthchecks/node/rabbit%40mq1': { status: 'failed', reason: 'no channel' } };
     const { error } = await runCommand(nodeHealthCheck, { answers, rabbitmq: '3.10.8' });
-    expect(error).toMatchObject({ exitCode: 70, message: expect.stringContaining('no channel') });
+    expect(error).toMatchObject({ exitCode: 70, message: 'health check failed. Message: no channel' });
     expect((await runCommand(nodeHealthCheck, { rabbitmq: '4.0.5' })).seen).toEqual([]);
   });
 });

@@ -84,7 +84,11 @@ function checkReport(theirs: string, ours: string): void {
       JSON.parse(comparable({ code: 0, stdout, stderr: '' }, jsonReading).replace('exit 0', '')),
     );
     expect(found).toEqual(expect.objectContaining(wanted));
-  } else expect(linesOf(ours)).toEqual(expect.arrayContaining(linesOf(theirs)));
+  } else {
+    // The tool's node_health_check fails in plain text even with the JSON formatter.
+    const text = keysOfError(ours).length > 0 ? JSON.parse(ours).message : ours;
+    expect(linesOf(text)).toEqual(expect.arrayContaining(linesOf(theirs)));
+  }
 }
 
 /** The setup runs once for each side. */
