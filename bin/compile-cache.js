@@ -65,8 +65,6 @@ function save(directory, compiled) {
  * Returns undefined if another user owns a directory on that path (as with sudo) or can write to it.
  */
 function cacheDirectory({ XDG_CACHE_HOME, HOME, LOCALAPPDATA }, windows = process.platform === 'win32') {
-  // Node 21 and 22.0 to 22.1 lack the checksum.
-  if (crc32 === undefined) return undefined;
   // Windows has no modes, and keeps this folder private. `save` creates the rest.
   if (windows) return LOCALAPPDATA ? join(LOCALAPPDATA, 'rabbitctl', 'compiled') : undefined;
   let path = XDG_CACHE_HOME || HOME;

@@ -2,6 +2,15 @@
 // Runs the build in dist/. This file is CommonJS, because Node starts it faster than an ES module.
 'use strict';
 
-const { env } = process;
+const { env, versions } = process;
+// npm only warns of an older Node.js, on which a command could fail halfway.
+if (Number.parseInt(versions.node, 10) < 26) {
+  require('node:fs').writeSync(
+    2,
+    `Error: rabbitctl needs Node.js 26 or later, but ${process.execPath} is version ${versions.node}.\n` +
+      "Install Node.js 26, or use rabbitctl's executable or Debian package, which need no Node.js.\n",
+  );
+  process.exit(78);
+}
 const cache = env.NODE_DISABLE_COMPILE_CACHE ? undefined : require('./compile-cache.js').cacheDirectory(env);
 require('./chunks.js').loadProgram(cache).run();

@@ -22,7 +22,7 @@ export function bundleOptions(root, entry, info) {
     absWorkingDir: root,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'cjs',
     minify: true,
     // Node prints the whole source line of an uncaught error.

@@ -23,19 +23,17 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: [20, 22, 24]
         tests: [unit]
         include:
-          - { os: macos-latest, node: 24, tests: unit }
-          - { os: windows-latest, node: 24, tests: portable }
+          - { os: macos-latest, tests: unit }
+          - { os: windows-latest, tests: portable }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 40
     steps:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
-        with:
-          node-version: ${{ matrix.node }}
+        with: { node-version: 26 }
       - run: npm ci
       - run: npm run test:${{ matrix.tests }}
 
@@ -45,7 +43,7 @@ jobs:
     env: { RABBITCTL_INSTALL: upgrade }
     # The test hosts need root on Debian, namespaces, and a directory that is not on overlayfs.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns=host
       volumes: [/var/cache/rabbitctl-lab]
     steps:
@@ -71,6 +69,6 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       # The bundled libraries are devDependencies, so the audit must include those.
       - run: npm audit --include=dev --audit-level=moderate

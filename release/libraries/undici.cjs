@@ -6,12 +6,3 @@ module.exports = {
   errors: require('undici/lib/core/errors.js'),
 };
 require('undici/lib/dispatcher/dispatcher.js').prototype.connect = require('undici/lib/api/api-connect.js');
-
-// undici parses HTTP in WebAssembly. Node 20 optimises the parser after one response and delays its exit by 60 ms for that.
-// The flag comes last: once a V8 flag has changed, Node compiles each of its own modules from source.
-if (process.versions.node.startsWith('20.')) {
-  const setBudget = (budget) => require('node:v8').setFlagsFromString(`--wasm-tiering-budget=${budget}`);
-  setBudget(1_000_000_000);
-  // The next start can use the compile cache only if it is saved with the default flags.
-  process.prependOnceListener('exit', () => setBudget(1_800_000));
-}

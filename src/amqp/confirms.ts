@@ -70,7 +70,7 @@ export class Confirms {
   async awaitRest(): Promise<void> {
     const isImpatient = () => this.#signal.aborted || this.stopped.reason instanceof TimedOut;
     while (this.#waiting > 0 && !isImpatient()) if (!(await this.#wakeup.wait(this.#timeout))) return;
-    for (const elapsed = stopwatch(); this.#waiting > 0 && elapsed() < grace; )
+    for (const elapsed = stopwatch(); this.#waiting > 0 && elapsed() < grace;)
       await this.#wakeup.wait(grace - elapsed());
   }
 

@@ -182,7 +182,7 @@ export async function* readStream(
     );
   let cancel = await consumeFrom(from);
   try {
-    for (let left = limit; left > 0; ) {
+    for (let left = limit; left > 0;) {
       const before = inbox.received;
       // The channel reads the stream itself, so it sends what it has before it answers a request.
       if (!(await inbox.fill(before - inbox.size + Math.min(left, Math.ceil(prefetch / 2)))))

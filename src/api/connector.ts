@@ -30,7 +30,7 @@ export function createConnector(
       const socket = await connectWithTimeout(tunnel, upgrade);
       if (socket.readableLength === 0) return socket;
       // The server sent data first. undici would drop such a connection and reconnect forever.
-      const greeting = String(socket.read());
+      const greeting = String(socket.read(socket.readableLength));
       socket.destroy();
       throw notHttpError(greeting, endpoint);
     } catch (error) {

@@ -15,16 +15,7 @@ import { andMore, joinFirst } from '../text/first-few.js';
  * - `busy`: HTTP 429
  */
 export type UnavailableReason =
-  | 'refused'
-  | 'unreachable'
-  | 'name'
-  | 'timeout'
-  | 'tls'
-  | 'cut'
-  | 'not-json'
-  | 'not-management'
-  | 'server'
-  | 'busy';
+  'refused' | 'unreachable' | 'name' | 'timeout' | 'tls' | 'cut' | 'not-json' | 'not-management' | 'server' | 'busy';
 
 export class ApiUnavailable extends Unavailable {
   readonly why: UnavailableReason;

@@ -62,7 +62,7 @@ const typedKeys = new Set(['arguments', 'definition', 'value']);
 const inexactPattern = /(?:^|[:,[])\s*-?(?:\d{16}|\d+\.0*(?!\d)|\d+(?:\.\d+)?[eE])/;
 const numberPattern = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y;
 
-/** Quotes the numbers that JSON.parse would alter. In Node 20, a reviver cannot see a number's source text. */
+/** Quotes the numbers that JSON.parse would alter. A reviver would be called for every value, which is slower. */
 function quoteInexact(text: string): string {
   const parts: string[] = [];
   let copied = 0;

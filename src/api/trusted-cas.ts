@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import tls from 'node:tls';
+import { getCACertificates } from 'node:tls';
 import { throwIfLocal } from '../system/local-failure.js';
 import { isWindows } from '../system/platform.js';
 
@@ -25,15 +25,11 @@ export async function trustedCas(env: NodeJS.ProcessEnv = process.env, windows =
   // On Windows, any user could create C:\etc.
   const files = [...named, ...inDirectories.flat(), ...(windows ? [] : systemBundles)];
   const texts = await Promise.all(files.map((file) => readFile(file, 'latin1').catch(asEmpty)));
-  const found = [...texts, ...runtimeCas('default'), ...(windows ? runtimeCas('system') : [])].flatMap(
+  const found = [...texts, ...getCACertificates('default'), ...(windows ? getCACertificates('system') : [])].flatMap(
     (text) => text.match(certificatePattern) ?? [],
   );
   return [...new Map(found.map((pem) => [pem.replace(/\s/g, ''), pem])).values()];
 }
-
-/** The runtime reads the system's store since Node 22.15. The default includes it if --use-system-ca is on. */
-const runtimeCas = (kind: 'default' | 'system'): readonly string[] =>
-  (tls as { getCACertificates?(kind: string): string[] }).getCACertificates?.(kind) ?? tls.rootCertificates;
 
 const certificatePattern = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]+-----END (?:TRUSTED )?CERTIFICATE-----/g;
 

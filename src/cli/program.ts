@@ -57,7 +57,7 @@ export interface ClientVersion {
   readonly version: string;
   /** The build's git commit, with `-dirty` if files were modified; `unknown` outside git. */
   readonly commit: string;
-  /** Runtime and platform: `Node.js 22.12.0, linux-x64`. */
+  /** Runtime and platform: `Node.js 26.15.1, linux-x64`. */
   readonly build: string;
 }
 

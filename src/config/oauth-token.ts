@@ -94,7 +94,7 @@ async function poll(
   signal: AbortSignal | undefined,
 ): Promise<TokenGrant> {
   const deadline = Date.now() + lifetime * 1000;
-  for (let pause = interval; Date.now() < deadline; ) {
+  for (let pause = interval; Date.now() < deadline;) {
     await sleep(pause * 1000, undefined, signal && { signal }).catch((cause: unknown) => {
       throw new Interrupted('interrupted while waiting for the browser login', { cause });
     });

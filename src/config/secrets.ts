@@ -171,27 +171,33 @@ async function secretIn(bytes: Uint8Array, name: string, origin: string): Promis
 
 async function commandOutput(argv: readonly string[], kind: string, origin: string): Promise<Buffer> {
   const [command = '', ...args] = argv;
-  const launch = isWindows
-    ? (await import('../system/windows-program.js')).windowsLaunch(argv)
-    : { command, args, options: {} };
-  const { execFile } = await import('node:child_process');
+  const { spawn } = isWindows ? await import('../system/windows-program.js') : await import('node:child_process');
   const { localStream } = await import('../ssh/terminal.js');
-  const options = { ...launch.options, timeout: 60_000, maxBuffer: 1 << 20, encoding: 'buffer' } as const;
-  return new Promise((resolve, reject) => {
-    // Runs without a shell. Prompts on stderr (touch a key, enter a passphrase) reach the user.
-    const child = execFile(launch.command, launch.args, options, (error, stdout) => {
-      if (error === null) resolve(stdout);
-      else reject(secretError(`the ${kind} command ${command} failed: ${commandFailure(error)}`, origin, error));
-    });
-    child.stderr?.pipe(localStream('stderr'));
-    child.stdin?.end();
+  // Runs without a shell. Prompts on stderr (touch a key, enter a passphrase) reach the user.
+  const child = spawn(command, args, {});
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
+  const fail = (problem: string, cause?: unknown): void => {
+    reject(secretError(`the ${kind} command ${command} failed: ${problem}`, origin, cause));
+    child.stdout?.destroy();
+    child.stderr?.destroy();
+    child.kill();
+  };
+  const chunks: Buffer[] = [];
+  let size = 0;
+  child.stdout?.on('data', (chunk: Buffer) => {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size > 1 << 20) fail('it printed more than 1 MiB');
   });
-}
-
-function commandFailure(error: Error & { code?: unknown; killed?: boolean; signal?: unknown }): string {
-  if (error.code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return 'it printed more than 1 MiB';
-  if (error.killed) return 'it took longer than 60 s';
-  return typeof error.code === 'number' ? `exit code ${error.code}` : describeErrno(error);
+  child.on('error', (error) => fail(describeErrno(error), error));
+  child.on('close', (code, signal) => {
+    if (code === 0) resolve(Buffer.concat(chunks));
+    else fail(code === null ? `it was ended by ${signal}` : `exit code ${code}`);
+  });
+  child.stderr?.pipe(localStream('stderr'));
+  child.stdin?.end();
+  const timer = setTimeout(fail, 60_000, 'it took longer than 60 s');
+  return promise.finally(() => clearTimeout(timer));
 }
 
 const configuredBy = (origin: string): string => `Configured by ${origin}.`;

@@ -196,7 +196,7 @@ const lineEnd = 0x0a;
 /** Works on bytes: a tool need not print UTF-8. */
 function prefixLines(lines: Buffer, prefix: Buffer): Buffer {
   const parts: Buffer[] = [];
-  for (let start = 0; start < lines.length; ) {
+  for (let start = 0; start < lines.length;) {
     const end = lines.indexOf(lineEnd, start) + 1;
     parts.push(prefix, lines.subarray(start, end));
     start = end;

@@ -85,7 +85,7 @@ function queryAgent(socketPath: string, timeout: number, signal: AbortSignal | u
       signal?.removeEventListener('abort', end);
       resolve(received);
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);
       if (received.length >= 4 && received.length >= 4 + received.readUInt32BE(0)) end();
     });

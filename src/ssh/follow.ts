@@ -86,7 +86,9 @@ function withStillRunningHint(error: unknown): unknown {
 
 function writeInput(stdin: Writable | null, input: string | Uint8Array | undefined): void {
   stdin?.on('error', () => {}); // the program may exit without reading stdin; its exit code decides
-  stdin?.end(input ?? '');
+  // After `end`, ssh2 would not close the channel until the program has read all input.
+  if (input?.length) stdin?.write(input, () => stdin.end());
+  else stdin?.end();
 }
 
 /** Passes each chunk to `take`, with backpressure. */

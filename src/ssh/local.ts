@@ -1,11 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { connect as connectTcp } from 'node:net';
 import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { ConfigError, MissingNodeTool, Unavailable } from '../errors.js';
 import { localFailure } from '../system/local-failure.js';
 import { isWindows, programFile } from '../system/platform.js';
-import type { Launch } from '../system/windows-program.js';
 import { commandTooLong } from '../text/quote.js';
 import { follow, type StartedProcess } from './follow.js';
 import type { ExecOptions, Host, Output } from './host.js';
@@ -40,11 +39,8 @@ class LocalHost implements Host {
     try {
       limits.check(); // do not start an aborted command
       options.onStart?.();
-      const [command = '', ...args] = argv;
-      const launch = isWindows
-        ? (await import('../system/windows-program.js')).windowsLaunch(argv)
-        : { command, args, options: {} };
-      return await follow(startLocal(launch, options), options, limits);
+      const start = isWindows ? (await import('../system/windows-program.js')).spawn : spawn;
+      return await follow(startLocal(start, argv, options), options, limits);
     } catch (error) {
       const failure = spawnFailureOutput(error, argv, options);
       if (failure) return { ...failure, seconds: limits.seconds };
@@ -66,9 +62,11 @@ class LocalHost implements Host {
   async close(): Promise<void> {}
 }
 
-function startLocal({ command, args, options }: Launch, { cwd, env, terminal, input }: ExecOptions): StartedProcess {
-  const child = startChild(command, args, {
-    ...options,
+type Spawn = (program: string, rest: readonly string[], options: SpawnOptions) => ChildProcess;
+
+function startLocal(start: Spawn, argv: readonly string[], { cwd, env, terminal, input }: ExecOptions): StartedProcess {
+  const [command = '', ...args] = argv;
+  const options: SpawnOptions = {
     ...(cwd === undefined ? {} : { cwd }),
     env: { ...process.env, ...env },
     // A separate process group can be killed as a whole, and leaves Ctrl-C to rabbitctl.
@@ -76,7 +74,8 @@ function startLocal({ command, args, options }: Launch, { cwd, env, terminal, in
     // A hidden console of its own does the same on Windows. The children of a detached program would open windows.
     windowsHide: !terminal,
     stdio: terminal ? 'inherit' : [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
-  });
+  };
+  const child = startChild(command, args, options, start);
   return adaptChild(child, terminal === true, async (signal) => {
     if (child.pid === undefined) return;
     const [program = '', ...words] = isWindows
@@ -118,10 +117,11 @@ function adaptChild(child: ChildProcess, terminal: boolean, end: StartedProcess[
 export function startChild(
   program: string,
   rest: readonly string[],
-  options: Parameters<typeof spawn>[2],
+  options: SpawnOptions,
+  start: Spawn = spawn,
 ): ChildProcess {
   try {
-    return spawn(program, rest, options);
+    return start(program, rest, options);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'E2BIG') throw commandTooLong(undefined);
     throw error;

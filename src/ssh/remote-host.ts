@@ -155,7 +155,7 @@ export class RemoteHost implements Host {
     { line, filter: own, terminal, onStart, watchdog: late }: RemoteCommand,
     limits: CommandLimits,
   ): Promise<Session> {
-    for (let refusals = 0; ; ) {
+    for (let refusals = 0; ;) {
       await this.#slots.enter();
       try {
         limits.check(); // do not start a command that was aborted while queued

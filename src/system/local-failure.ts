@@ -85,7 +85,7 @@ const addressSpace: Shortage = [
   'rabbitctl cannot reserve memory on this machine: its address space is limited',
   [
     'Node.js reserves 10 GB of addresses for HTTP, and as much for SSH, but uses few of them.',
-    'Raise the limit that ulimit -v shows, or turn the reservation off (Node.js 20.15 or later):',
+    'Raise the limit that ulimit -v shows, or turn the reservation off:',
     'export NODE_OPTIONS=--disable-wasm-trap-handler',
   ].join('\n'),
 ];

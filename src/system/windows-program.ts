@@ -1,37 +1,40 @@
-// @ts-expect-error The package has no types, and those of DefinitelyTyped lack this function.
-import crossSpawn from 'cross-spawn';
+import { type ChildProcess, type SpawnOptions, spawn as spawnDirectly } from 'node:child_process';
+import { readFileSync, statSync } from 'node:fs';
+import { spawn as spawnThroughCmd } from 'cross-spawn';
 import { ConfigError } from '../errors.js';
 import { isExecutable, programFile, shellArgv } from './platform.js';
 
-/** The arguments for `spawn` or `execFile`. */
-export interface Launch {
-  readonly command: string;
-  readonly args: readonly string[];
-  readonly options: { readonly windowsVerbatimArguments?: boolean };
-}
-
 /**
- * Says how Windows starts an argv. Only cmd.exe runs a `.cmd` or `.bat` file, so cross-spawn quotes each argument for it.
- * A missing program is left to `spawn`. Throws ConfigError for a line break, which would end the command of cmd.exe.
+ * Node's `spawn` for Windows. Only cmd.exe runs a `.cmd` or `.bat` file, so cross-spawn quotes each argument for it.
+ * Throws ConfigError for what cannot be quoted, such as a line break, which would end the command of cmd.exe.
  */
-export function windowsLaunch(argv: readonly string[]): Launch {
-  const [name = '', ...args] = argv;
-  const command = fileOf(name);
-  const isShellLine = String(argv.slice(0, -1)) === String(shellArgv('', true).slice(0, -1));
-  if (isShellLine) return { command, args, options: { windowsVerbatimArguments: true } };
-  if (/\.(exe|com)$/i.test(command) || !canStartOnWindows(command)) return { command, args, options: {} };
+export function spawn(name: string, rest: readonly string[], options: SpawnOptions): ChildProcess {
+  const isShellLine = String([name, ...rest].slice(0, -1)) === String(shellArgv('', true).slice(0, -1));
+  if (isShellLine) return spawnDirectly(fileOf(name), rest, { ...options, windowsVerbatimArguments: true });
+  const [command, ...args] = [...windowsCommand(name), ...rest];
+  if (!/\.(bat|cmd)$/i.test(command) || !isExecutable(command)) return spawnDirectly(command, args, options);
   try {
-    const launch = parse(command, args);
-    return { ...launch, command: fileOf(launch.command) };
+    return spawnThroughCmd(command, args, options);
   } catch (cause) {
-    throw new ConfigError(`${name} cannot be started: a batch file takes no argument with a line break`, { cause });
+    if ((cause as NodeJS.ErrnoException).code !== 'ERR_INVALID_ARG_VALUE') throw cause;
+    const rule = 'a batch file takes no argument with a line break, and its path cannot contain ^ or %';
+    throw new ConfigError(`${name} cannot be started: ${rule}`, { cause });
   }
 }
 
 /** False for a missing program, and for a file such as `check.ps1`, which cmd.exe would open in an editor. */
-export function canStartOnWindows(program: string): boolean {
-  const file = fileOf(program);
-  return hasProgramType(file) ? isExecutable(file) : hasProgramType(parse(file, []).file ?? '');
+export function canStartOnWindows(name: string): boolean {
+  const [program] = windowsCommand(name);
+  return hasProgramType(program) && isExecutable(program);
+}
+
+/** The file of a program. A script that begins with `#!` comes after the file of its interpreter. */
+export function windowsCommand(name: string): readonly [string, ...string[]] {
+  const named = fileOf(name);
+  const file = hasProgramType(named) ? named : (programTypes.map((type) => named + type).find(isExecutable) ?? named);
+  if (hasProgramType(file) || !isExecutable(file) || !statSync(file).isFile()) return [file];
+  const interpreter = /^#! ?(?:\S*\/env )?(?:\S*\/)?(\S+)/.exec(readFileSync(file, 'latin1'))?.[1];
+  return interpreter === undefined ? [file] : [fileOf(interpreter), file];
 }
 
 const programTypes = ['.com', '.exe', '.bat', '.cmd'];
@@ -40,5 +43,3 @@ const hasProgramType = (file: string): boolean => programTypes.includes(file.sli
 
 /** cross-spawn would find a bare name in the current directory. */
 const fileOf = (name: string): string => programFile(name, programTypes, process.env, true);
-
-const parse: (command: string, args: readonly string[]) => Launch & { readonly file?: string } = crossSpawn._parse;

@@ -1,7 +1,6 @@
 import type { ManagementApi } from '../api/management-api.js';
 import type { ClusterNode } from '../api/nodes.js';
 import type { Clock } from '../async/clock.js';
-import { onAbort } from '../async/on-abort.js';
 import { hiddenVhosts } from '../checks/facts/missing-data.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { CliError, Interrupted, NotPermitted } from '../errors.js';
@@ -90,7 +89,7 @@ export class Sampler {
   async *records(): AsyncGenerator<WatchRecord, void> {
     const { clock, signal, interval, until = Number.POSITIVE_INFINITY } = this.#options;
     await this.#findNodes();
-    for (let next = clock.now(); !signal.aborted; ) {
+    for (let next = clock.now(); !signal.aborted;) {
       const record = await this.next();
       if (signal.aborted) return;
       yield record;
@@ -127,12 +126,9 @@ export class Sampler {
   async #waitAtMost(ms: number, work: Promise<unknown>): Promise<void> {
     const { clock, signal } = this.#options;
     const timer = new AbortController();
-    const stop = () => timer.abort();
-    // With AbortSignal.any, Node 20 would keep a reference for each sample as long as `signal` lives.
-    onAbort(signal, stop);
-    if (!signal.aborted) await Promise.race([work, clock.sleep(ms, timer.signal).catch(() => {})]);
-    signal.removeEventListener('abort', stop);
-    stop();
+    const either = AbortSignal.any([signal, timer.signal]);
+    if (!signal.aborted) await Promise.race([work, clock.sleep(ms, either).catch(() => {})]);
+    timer.abort();
   }
 
   /** Fetches the members from the node that answered last, else from the next one not known to be unresponsive. */

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
 import { formatLine, parseLine } from '../../src/amqp/message-line.js';
@@ -84,7 +84,7 @@ const messageOf = (raw: Buffer): Message => ({
 });
 const withHeaders = (...fields: readonly (Uint8Array | string)[]) => join(hex('2000'), long(join(...fields)));
 
-it('any message comes back from its line byte for byte', () => {
+it('any message comes back from its line byte for byte', async () => {
   const body = fc.oneof(fc.uint8Array(), text, fc.json()).map((data) => Buffer.from(data));
   const property = fc.property(rawProperties, body, text, (raw, body, routingKey) => {
     const line = formatLine({ ...messageOf(raw), body, routingKey }, origin);
@@ -93,10 +93,10 @@ it('any message comes back from its line byte for byte', () => {
     expect(onWire(back).toString('hex')).toBe(raw.toString('hex'));
     expect([back.body.equals(body), back.routingKey, back.inexact]).toEqual([true, routingKey, undefined]);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
-it('any JSON in a line is either published or refused as bad data', () => {
+it('any JSON in a line is either published or refused as bad data', async () => {
   const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'binary-ascii' });
   const type = fc.oneof(value, fc.constantFrom('int8', 'int64', 'timestamp', 'float', 'decimal', 'bytes'));
   const name = fc.constantFrom('headers', 'priority', 'timestamp', 'type', 'constructor');
@@ -109,7 +109,7 @@ it('any JSON in a line is either published or refused as bad data', () => {
       }
     }
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 const nested = (depth: number): Buffer => (depth === 0 ? join('V') : join('A', long(nested(depth - 1))));
@@ -160,7 +160,7 @@ it.each([
   expect(() => parseLine(`{"a":[${part.repeat(5e6)}`)).toThrow(reason);
 });
 
-it('counts no bracket inside a string, and each one after it', () => {
+it('counts no bracket inside a string, and each one after it', async () => {
   const text = fc.array(fc.constantFrom('\\', '"', '['.repeat(1001), ']', 'a')).map((parts) => parts.join(''));
   const property = fc.property(text, (payload) => {
     const line = (depth: number) =>
@@ -168,7 +168,7 @@ it('counts no bracket inside a string, and each one after it', () => {
     expect(String(parseLine(line(999)).body)).toBe(payload);
     expect(() => parseLine(line(1000))).toThrow('nested more than 1000');
   });
-  fc.assert(property, seeded(200));
+  await fc.assert(property, seeded(200));
 });
 
 it('keeps headers right at the limits of size and depth', () => {
@@ -198,7 +198,7 @@ it.each([
   expect(() => onWire(parseLine(line))).not.toThrow('HUSH');
 });
 
-it('the tap finds the properties of deliveries, and not of returns, however the bytes are cut', () => {
+it('the tap finds the properties of deliveries, and not of returns, however the bytes are cut', async () => {
   const frame = (type: number, payload: Buffer) => join(unsigned(type, 1), hex('0001'), long(payload), hex('ce'));
   const methods = {
     deliver: (tag: number) => join(hex('003c003c'), short('consumer'), unsigned(tag, 8), '\0\0\0'),
@@ -217,7 +217,7 @@ it('the tap finds the properties of deliveries, and not of returns, however the 
       messages.map(([kind, raw]) => (kind === 'returned' ? undefined : join(raw))),
     );
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 // dump-messages wrote this file from a real queue. Users have such files, so never regenerate it.

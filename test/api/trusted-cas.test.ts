@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { trustedCas } from '../../src/api/trusted-cas.js';
 
 const pem = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----';
-vi.mock('node:tls', () => ({ default: { rootCertificates: [], getCACertificates: () => [pem] } }));
+vi.mock('node:tls', () => ({ getCACertificates: () => [pem] }));
 
 test('the CAs that the runtime trusts by default stay trusted', async () => {
   expect(await trustedCas({})).toContain(pem);

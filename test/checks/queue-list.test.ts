@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { queueSubjects } from '../../src/checks/finding.js';
 import { joinQueues } from '../../src/checks/queue-list.js';
@@ -33,12 +33,12 @@ it('keeps chosen names, and the families of different virtual hosts, apart', () 
   expect(joinQueues(queues)).toBe('job.1000 in a, job.1000 in b, job.1000 in c');
 });
 
-it('accounts for every queue', () => {
+it('accounts for every queue', async () => {
   const names = fc.uniqueArray(textOf(['a', 'b', '.', '-', '123', '456', 'é'], 5, 1), { minLength: 1, maxLength: 40 });
   const property = fc.property(names, (all) => {
     const [shown = '', more = 0] = joinQueues(all.map((name) => ({ name }))).split(/ and (\d+) more/);
     const counts = shown.split(', ').map((entry) => Number(/\((\d+) queues\)/.exec(entry)?.[1] ?? 1));
     expect(counts.reduce((sum, count) => sum + count, Number(more))).toBe(all.length);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
@@ -94,7 +94,7 @@ describe('rabbitmqctl syntax that oclif lacks', () => {
 it('any value and any argument reach the command and the node tool unchanged', async () => {
   const pieces = ['-', '--', '=', '_', 'n', 'q', 'no-', 'help', 'true', ' ', '\n', ',', '"', '5', 'é', '🐇'];
   const word = textOf(pieces, 4);
-  const property = fc.asyncProperty(
+  const property = fc.property(
     word,
     word,
     word,

@@ -160,7 +160,7 @@ describe('a node that has the links instead of node tools', () => {
     const found = (path: string, env = {}) =>
       ended(
         start('/bin/sh', ['-c', script, 'rabbitctl', 'plain', 'rabbitmqctl', 'a b'], {
-          PATH: `${path}:/usr/bin:/bin`,
+          PATH: `${path}:${dirname(process.execPath)}:/usr/bin:/bin`,
           ...env,
         }),
       );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { endpointFromUrl } from '../../src/api/api-settings.js';
 import { explainConnectError } from '../../src/api/transport-errors.js';
@@ -91,14 +91,14 @@ it.each([
   expect(stderr).not.toContain('Winter');
 });
 
-it('every page of the management UI gives the address of the API', () => {
+it('every page of the management UI gives the address of the API', async () => {
   const hosts = fc.constantFrom('mq1', 'mq1.example.com', '127.0.0.1', '[::1]', '{host}');
   const prefixes = fc.constantFrom('', '/mq', '/rabbit@mq1');
   const pages = fc.oneof(
     fc.constantFrom('', '/', '/api/', '/api/index.html', '/#/nodes/a@b'),
     fc.webFragments().map((page) => `/#/${page}`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('', 'http://'), hosts, prefixes, pages, (scheme, host, prefix, page) => {
       expect(splitUrl(`${scheme}${host}:15672${prefix}${page}`, Error)).toEqual({
         url: `http://${host}:15672${prefix}`,
@@ -118,7 +118,7 @@ it('no address ends in an internal error or shows its password', async () => {
     fc.constantFrom('', ':', ':15672', ':99999'),
   );
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom('-n', '--url'), address, async (option, parts) => {
+    fc.property(fc.constantFrom('-n', '--url'), address, async (option, parts) => {
       const { code, stdout, stderr } = await run([option, parts.join(''), 'settings']);
       expect([0, 64, 65]).toContain(code);
       expect(stdout + stderr).not.toContain('winter');

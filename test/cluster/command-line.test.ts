@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { parseInput } from '../../src/cli/parse.js';
@@ -57,7 +57,7 @@ it.each(everyOption)('the advised upgrade keeps %s', async (option) => {
 });
 
 it('the advised upgrade keeps every valid combination of options', async () => {
-  const property = fc.asyncProperty(fc.shuffledSubarray(everyOption, { maxLength: 8 }), async (given) => {
+  const property = fc.property(fc.shuffledSubarray(everyOption, { maxLength: 8 }), async (given) => {
     const options = await optionsOf(['--to=4.3.6', ...given]).catch(() => undefined);
     fc.pre(options !== undefined);
     expect(await typedAgain(upgradeCommand(options, {}))).toEqual(options);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import command, { parseQueueNames } from '../../src/commands/health.js';
@@ -190,12 +190,12 @@ test.each([
   expect(await run(['health', ...line.split(' ')])).toMatchObject({ code: 64, stderr: expect.stringContaining(says) });
 });
 
-test('--queues can name any queues', () => {
+test('--queues can name any queues', async () => {
   const name = textOf([...'a,\\ \nö🐇'], 5, 1);
   const property = fc.property(fc.uniqueArray(name, { minLength: 1, maxLength: 5 }), (names) => {
     expect(parseQueueNames(names.map((queue) => queue.replace(/[\\,]/g, '\\$&')).join())).toEqual(names);
   });
-  fc.assert(property, seeded(500));
+  await fc.assert(property, seeded(500));
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
@@ -22,17 +22,17 @@ const pieces = [...'a1:@/?#%&"\\ ,$é€{}', '://', '.shard-1', '?password='];
 const passwords = textOf(pieces, 8).map((text) => `SEC${text}RET`);
 
 describe('for any password', () => {
-  it('the banner hides it, also in JSON that is cut off', () => {
+  it('the banner hides it, also in JSON that is cut off', async () => {
     const property = fc.property(passwords, position, (text, cut) => {
       const json = JSON.stringify({ uri: [`amqp://u:${text}@h/v`], password: text, key: `amqps://h?password=${text}` });
       for (const form of [json, json.replaceAll('/', '\\/'), json.slice(0, cut % (json.length + 1))])
         expect(hideInJson(form)).not.toMatch(/SEC|RET/);
     });
-    fc.assert(property, seeded(300));
+    await fc.assert(property, seeded(300));
   });
 
   it('a URI carries it unchanged', async () => {
-    const property = fc.asyncProperty(passwords, async (text) => {
+    const property = fc.property(passwords, async (text) => {
       const end = { role: 'upstream', uris: parseUris('amqps://u@[::1]:5671/%2F', 'uri'), passwordFile: '-' } as const;
       const [uri] = await urisWithPasswords([end], async function* () {
         yield Buffer.from(`${text}\r\n`);
@@ -43,11 +43,11 @@ describe('for any password', () => {
     await fc.assert(property, seeded(300));
   });
 
-  it('an option refuses it', () => {
+  it('an option refuses it', async () => {
     const property = fc.property(passwords, (text) => {
       expect(() => parseUris(`amqp://u:${text}@h`, 'uri')).toThrow('--uri contains a password');
     });
-    fc.assert(property, seeded(300));
+    await fc.assert(property, seeded(300));
   });
 });
 
@@ -212,11 +212,11 @@ describe('shards', () => {
     expect([await levelWith(), await levelWith('message-loss')]).toEqual([level, level === 'ok' ? 'ok' : 'warning']);
   });
 
-  it('any name can be read back', () => {
+  it('any name can be read back', async () => {
     const property = fc.property(textOf(pieces, 8, 1), between(1, 300), (name, number) => {
       expect(parseShardName(shardName(name, number))).toEqual({ name, number });
     });
-    fc.assert(property, seeded(300));
+    await fc.assert(property, seeded(300));
   });
 
   it('a group shows a shard that is down, and no incomplete sum', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseJson, printJson } from '../../src/api/json.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
@@ -30,7 +30,7 @@ it('selects queues only when a run starts', () => {
   ]);
 });
 
-it('pauses a URI of any virtual host, and restores it exactly', () => {
+it('pauses a URI of any virtual host, and restores it exactly', async () => {
   const vhosts = textOf([..."a/ %2F?@:'(ü注$&#"], 8, 1);
   const property = fc.property(vhosts, fc.constantFrom('', '?heartbeat=5'), (vhost, query) => {
     const uri = localUri(vhost) + query;
@@ -43,7 +43,7 @@ it('pauses a URI of any virtual host, and restores it exactly', () => {
     ]);
     expect(withPause(uri, `${vhost}x`, true)).toBe(uri);
   });
-  fc.assert(property, seeded(500));
+  await fc.assert(property, seeded(500));
 });
 
 it('leaves URIs with a host or a login alone', () => {

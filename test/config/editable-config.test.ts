@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { EditableConfig } from '../../src/config/editable-config.js';
 import { seeded } from '../helpers/properties.js';
@@ -53,7 +53,7 @@ it('an edit changes no other byte, in any encoding and with any line ends', asyn
     end: fc.constantFrom('\n', '\r\n', '\r'),
     encode: fc.constantFrom(...encodings),
   });
-  const property = fc.asyncProperty(files, async ({ parts, at, end, encode }) => {
+  const property = fc.property(files, async ({ parts, at, end, encode }) => {
     const bytes = (name: string, own: string, more = '') =>
       encode(`default =  ${name} # mine\n${parts.toSpliced(at, 0, own).join('')}${more}`.replaceAll('\n', end));
     const old = '[clusters.prod]\nvhost = "old"\n[clusters.prod.api]\nport = 1\n';
@@ -69,7 +69,7 @@ it('an edit changes no other byte, in any encoding and with any line ends', asyn
 
 it('any text survives as a value', async () => {
   const empty = await fileWith('');
-  const property = fc.asyncProperty(fc.string({ unit: 'binary', minLength: 1 }), async (vhost) => {
+  const property = fc.property(fc.string({ unit: 'binary', minLength: 1 }), async (vhost) => {
     const { clusters } = await (await empty.withCluster('prod', { vhost })).parse();
     expect(clusters.get('prod')?.vhost?.value).toBe(vhost);
   });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openCluster } from '../../src/cluster/open.js';
 import { emptyConfig } from '../../src/config/config-file.js';
@@ -20,7 +20,7 @@ test.each([
   expect(parseEnvConf(text)).toEqual({ nodeName, longnames });
 });
 
-test('a name that it reads is the one that sh assigns', () => {
+test('a name that it reads is the one that sh assigns', async () => {
   const line = fc
     .tuple(
       fc.constantFrom('', 'export ', '# ', ' ', 'X=1 ', 'X_'),
@@ -33,7 +33,7 @@ test('a name that it reads is the one that sh assigns', () => {
     const script = `${lines.join('\n')}\nprintf %s "\${RABBITMQ_NODENAME:-$NODENAME}"`;
     if (nodeName !== null) expect(nodeName ?? '').toBe(execFileSync('sh', ['-c', script], { encoding: 'utf8' }));
   });
-  fc.assert(property, seeded(100));
+  await fc.assert(property, seeded(100));
 });
 
 function target(text: string, flags: SettingsFlags = {}, { env = {} } = {}) {

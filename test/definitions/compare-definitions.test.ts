@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   compareDefinitions,
@@ -126,10 +126,10 @@ it.each(['[]', 'x', '{"queues":5}'])('refuses %s as definitions', (text) => {
   expect(() => readDefinitions(text, 'f.json')).toThrow(/f\.json/);
 });
 
-it('a plain password equals only its own hashes, on either side', () => {
+it('a plain password equals only its own hashes, on either side', async () => {
   const file = (user: object) => ({ users: [{ name: 'u', ...user }] });
   const salts = fc.uint8Array({ minLength: 4, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: 'grapheme' }),
       fc.constantFrom('sha256', 'sha512', 'md5'),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DefinedObjects } from '../../src/definitions/defined-objects.js';
 import { JsonScanner, JsonSyntaxError } from '../../src/definitions/json-scanner.js';
@@ -29,7 +29,7 @@ function scan(text: string, step = text.length): Record<string, unknown> | strin
 
 const alphabet = [...'a1e.-"\\/{}[],: \n\0\x01ü😀', '\ud800'];
 const anyText = textOf(alphabet, 4);
-// After a key that ends with a backslash, JSON.parse of Node 24.16 misreads other keys with an escape in that place.
+// After a key that ends with a backslash, JSON.parse of Node 26.10 misreads other keys with an escape in that place.
 const anyKey = anyText.map((text) => (text.includes('\\') ? `${text}-------` : text));
 const anyObject = (depth: number) => fc.dictionary(anyKey, anyValue(depth - 1), { maxKeys: 4, noNullPrototype: true });
 function anyValue(depth: number): fc.Arbitrary<unknown> {
@@ -37,7 +37,7 @@ function anyValue(depth: number): fc.Arbitrary<unknown> {
   return depth <= 0 ? leaf : fc.oneof(leaf, anyObject(depth), fc.array(anyValue(depth - 1), { maxLength: 4 }));
 }
 
-it('agrees with JSON.parse on valid and damaged text, however the text is split', () => {
+it('agrees with JSON.parse on valid and damaged text, however the text is split', async () => {
   const texts = fc
     .tuple(anyObject(4), fc.constantFrom(0, 2))
     .map(([data, indent]) => JSON.stringify(data, null, indent));
@@ -58,7 +58,7 @@ it('agrees with JSON.parse on valid and damaged text, however the text is split'
       } else expect(split, damaged).toEqual({ ...JSON.parse(damaged) });
     },
   );
-  fc.assert(property, seeded(2000));
+  await fc.assert(property, seeded(2000));
 });
 
 it.each([
@@ -80,9 +80,9 @@ it('refuses endless nesting', () => {
   expect(() => scan('['.repeat(100_000))).toThrow('levels of nesting');
 });
 
-it('the store returns the last object of each name, whatever characters the names have', () => {
+it('the store returns the last object of each name, whatever characters the names have', async () => {
   const [objects, expected] = [new DefinedObjects(), new Map<string, object>()];
-  for (const [vhost, name, args] of fc.sample(fc.tuple(anyText, anyText, anyObject(2)), seeded(4000))) {
+  for (const [vhost, name, args] of await fc.sample(fc.tuple(anyText, anyText, anyObject(2)), seeded(4000))) {
     const queue = { vhost, name, arguments: args, pad: 'ü'.repeat(200) };
     objects.add('queues', queue);
     expected.set(JSON.stringify([queue.vhost, queue.name]), queue);

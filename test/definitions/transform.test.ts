@@ -1,5 +1,5 @@
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rewriteList } from '../../src/api/definitions.js';
 import { listOf } from '../../src/definitions/document.js';
@@ -177,7 +177,7 @@ it('rewriteList changes only the top-level list, wherever the chunks end', async
       exchanges,
       last: [last],
     }));
-  const property = fc.asyncProperty(documents, between(0, 2), between(1, 90), async (document, indent, size) => {
+  const property = fc.property(documents, between(0, 2), between(1, 90), async (document, indent, size) => {
     const chunks = [...inChunks(Buffer.from(JSON.stringify(document, null, indent)), [size])];
     const rewritten = await text(rewriteList(chunks, 'exchanges', (items) => [...items, { name: 'new' }]));
     expect(JSON.parse(rewritten)).toEqual({ ...document, exchanges: [...document.exchanges, { name: 'new' }] });

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseDefinitions, unknownNameWarnings } from '../../src/definitions/read-definitions.js';
 import { requireReadableBindings } from '../../src/definitions/stale-bindings.js';
@@ -35,7 +35,7 @@ it.each([
   expect(unknownNameWarnings(read(document))).toEqual([`Warning: shop.json has ${text}`]);
 });
 
-it('names any field that has lost a letter, and the field that was meant', () => {
+it('names any field that has lost a letter, and the field that was meant', async () => {
   const valid = allSlips('shop').filter(({ title }) => title.endsWith('as it is'));
   const property = fc.property(fc.constantFrom(...valid), position, position, ({ kind, file }, which, at) => {
     const [object = {}] = file('name')[kind] as object[];
@@ -44,7 +44,7 @@ it('names any field that has lost a letter, and the field that was meant', () =>
     expect(read({ [kind]: [object] }).unknownNames).toEqual([]);
     expect(read({ [kind]: [renamed(object, meant, name)] }).unknownNames).toMatchObject([{ place: kind, name, meant }]);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 it('keeps and shows only the first of many names', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Message } from '../../src/api/messages.js';
 import { indentJson, messageBlocks } from '../../src/describe/message-text.js';
@@ -8,11 +8,11 @@ import { seeded } from '../helpers/properties.js';
 const layout = { width: 200, paint: painter(false), silent: false, tableHeaders: true };
 const block = (message: Message, showsAll = false) => messageBlocks([message], showsAll, layout).join('');
 
-test('indents any JSON as JSON.stringify does', () => {
+test('indents any JSON as JSON.stringify does', async () => {
   const property = fc.property(fc.jsonValue({ maxDepth: 6 }), fc.constantFrom('', '\t'), (value, space) => {
     expect(indentJson(JSON.stringify(value, null, space))).toBe(JSON.stringify(value, null, 2));
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 test('keeps numbers, escapes and repeated keys as they were sent', () => {

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { failure } from '../../src/checks/doctor-item.js';
 import { isAboutClient, logEntries } from '../../src/checks/facts/log-entries.js';
@@ -83,7 +83,7 @@ test.each([
   expect(summary(logged(entry, 10, 'error'))).toEqual([expect.not.stringContaining('hunter2')]);
 });
 
-test('what a client chooses stays text on one line, and hides or advises nothing', () => {
+test('what a client chooses stays text on one line, and hides or advises nothing', async () => {
   const words = [
     '\n',
     '\x1b[2J',
@@ -102,7 +102,7 @@ test('what a client chooses stays text on one line, and hides or advises nothing
     expect(text.split('\n').filter((line) => /HTTP access|invalid|enospc/.test(line))).toHaveLength(1);
     expect(['\x1b', '\x1f', 'means that'].filter((part) => text.includes(part))).toEqual([]);
   });
-  fc.assert(property, seeded(40));
+  await fc.assert(property, seeded(40));
 });
 
 const symptom: Symptom = {
@@ -131,8 +131,8 @@ test('a finding leads to the node whose check has failed', () => {
   expect(doctor(logged("queue 'events' in vhost '/': no answer"), [symptom, away])).not.toContain('Fix first');
 });
 
-test('epoch times become dates, and their entries can be about clients', () => {
-  const times = fc.sample(fc.integer({ min: 1e9, max: 4e9 }), seeded(300));
+test('epoch times become dates, and their entries can be about clients', async () => {
+  const times = await fc.sample(fc.integer({ min: 1e9, max: 4e9 }), seeded(300));
   const dated = filter(
     'checks/facts/scripts/dated-log.sh',
     'with_dates',

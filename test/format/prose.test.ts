@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
 import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.js';
 import { commandHere, commandOnMachine, commandToType } from '../../src/text/advice.js';
@@ -6,7 +6,7 @@ import { between, listOf, seeded } from '../helpers/properties.js';
 
 afterEach(() => foldFor({}));
 
-test('folded text fits the terminal and keeps its words', () => {
+test('folded text fits the terminal and keeps its words', async () => {
   const choices = ['a', 'memory,', '注文キュー', '\x1b[31mcritical\x1b[39m', 'rabbit@mq1:'];
   const property = fc.property(between(20, 200), listOf(choices, 120, 120), (columns, words) => {
     foldFor({ columns });
@@ -17,7 +17,7 @@ test('folded text fits the terminal and keeps its words', () => {
       expect(text.trim().split(/\s+/)).toEqual(words);
     }
   });
-  fc.assert(property, seeded(60));
+  await fc.assert(property, seeded(60));
 });
 
 test('in a pipe, lines stay whole', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { printErlang } from '../../src/format/erlang/print.js';
 import * as json from '../../src/format/json.js';
@@ -9,7 +9,7 @@ import { seeded, textOf } from '../helpers/properties.js';
 const columns = ['name', 'messages'];
 const pieces = ['', 'a', '"', ',', '","', '\n', '\r\n', '\t', '\\', '[', 'ü', '語', '0', '12'];
 
-it('reads back what each formatter prints', () => {
+it('reads back what each formatter prints', async () => {
   const anyRow = fc.tuple(textOf(pieces, 5), fc.constantFrom(0, 7, 2 ** 40));
   const property = fc.property(fc.array(anyRow, { minLength: 1, maxLength: 4 }), (rows) => {
     const printed = ({ formatRows }: Pick<typeof json, 'formatRows'>) => {
@@ -26,7 +26,7 @@ it('reads back what each formatter prints', () => {
     if (!rows.some(([cell]) => /[\t\n]/.test(String(cell))))
       expect(readList(table, 'table')).toEqual({ columns, rows });
   });
-  fc.assert(property, seeded(200));
+  await fc.assert(property, seeded(200));
 });
 
 it('reads empty lists, groups, and lists after a log line', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { displayWidth } from '../../src/format/prose.js';
 import { shortenApart } from '../../src/format/shorten-apart.js';
@@ -14,7 +14,7 @@ test.each([
   expect(lines.flat().map(({ text }) => text)).toEqual(shown.split(' '));
 });
 
-test('different names stay different, and fit', () => {
+test('different names stay different, and fit', async () => {
   const name = fc.string({ unit: fc.constantFrom('orders.', 'a', 'b', '日本'), maxLength: 9 });
   const property = fc.property(
     fc.uniqueArray(name, { minLength: 20 }),
@@ -25,5 +25,5 @@ test('different names stay different, and fit', () => {
       expect(Math.max(...shown.map(displayWidth))).toBeLessThanOrEqual(width);
     },
   );
-  fc.assert(property, seeded(100));
+  await fc.assert(property, seeded(100));
 });

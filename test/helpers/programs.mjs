@@ -37,7 +37,7 @@ export function whatToInstall() {
   if (process.platform === 'win32') return `${problem} Run them in WSL:\n  wsl --install\n`;
   const manager = Object.keys(installCommands).find(onPath);
   if (manager === undefined) {
-    const inDebian = `docker run --rm -v "$PWD:/src:ro" node:22 sh -c 'cp -r /src /demo && cd /demo && npm ci && npm run demo'`;
+    const inDebian = `docker run --rm -v "$PWD:/src:ro" node:26 sh -c 'cp -r /src /demo && cd /demo && npm ci && npm run demo'`;
     return `${problem} Put micromamba or rabbitmq-server on PATH, or type:\n  ${inDebian}\n`;
   }
   const line = installCommands[manager];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** The options of a property test. Every run tries the same cases, unless RABBITCTL_SEED selects others. */
 export const seeded = (numRuns: number) => ({ seed: Number(process.env.RABBITCTL_SEED ?? 1), numRuns });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Host } from '../../src/ssh/host.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
@@ -51,7 +51,7 @@ withLab('trixie', 'random arguments', (lab: () => Lab) => {
   }
 
   test(`${runs} argument lists pass through a shell on the host unchanged`, async () => {
-    const lists = fc.sample(anyArgv, seeded(runs));
+    const lists = await fc.sample(anyArgv, seeded(runs));
     for (let done = 0; done < runs; done += batch) {
       const sent = lists.slice(done, done + batch);
       expect(await echoOnHost(sent)).toEqual(sent.map((argv) => argv.map((word) => `${word}\0`).join('')));

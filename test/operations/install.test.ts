@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageOf } from '../../src/checks/finding.js';
 import { addNodeSpec } from '../../src/operations/add-node/spec.js';
@@ -36,7 +36,7 @@ describe('the text of settings', () => {
     '# written on mq¤, Köln',
   ];
 
-  it('becomes the text that the same template gives for the joining node', () => {
+  it('becomes the text that the same template gives for the joining node', async () => {
     const templates = fc.tuple(listOf(lines, 8, 1), fc.constantFrom('\n', '\r\n')).map(([all, end]) => all.join(end));
     const property = fc.property(
       between(1, 20),
@@ -49,7 +49,7 @@ describe('the text of settings', () => {
         expect(adaptText(textOf(from), machine(from), machine(to), others).text).toBe(textOf(to));
       },
     );
-    fc.assert(property, seeded(300));
+    await fc.assert(property, seeded(300));
   });
 
   const references = [
@@ -63,12 +63,12 @@ describe('the text of settings', () => {
     ...['default_vhost = /etc', 'default_pass = /x', 'url = https://a/b', '% "/a"'].map((line) => [line]),
   ];
 
-  it('yields its paths with their roles, in any order of lines', () => {
+  it('yields its paths with their roles, in any order of lines', async () => {
     const property = fc.property(listOf(references, 4, 4), (rows) => {
       const found = referencesIn(rows.map(([line]) => line).join('\n'));
       expect(found.map(({ role, path }) => `${role} ${path}`)).toEqual(rows.flatMap((row) => row.slice(1)));
     });
-    fc.assert(property, seeded(300));
+    await fc.assert(property, seeded(300));
   });
 
   it.each([

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { messagesIn } from '../../src/operations/migrate-queues/migration-run.js';
 import { overflowInMove } from '../../src/queues/rules/room.js';
 import { mustMatch, reachedQueues } from '../../src/queues/rules/routes.js';
 import { compareCounts } from '../../src/runs/vhosts/compare-counts.js';
 
-it('a topic binding matches like the regular expression of its pattern', () => {
+it('a topic binding matches like the regular expression of its pattern', async () => {
   const words = (...choices: string[]) => fc.array(fc.constantFrom(...choices), { maxLength: 4 });
   const property = fc.property(words('a', 'b', '*', '#'), words('a', 'b'), (pattern, key) => {
     const bindings = [{ destination: 'q', destination_type: 'queue', routing_key: pattern.join('.') }];
@@ -16,7 +16,7 @@ it('a topic binding matches like the regular expression of its pattern', () => {
     const expression = new RegExp(`^${pattern.join('').replaceAll('*', '.').replaceAll('#', '.*')}$`);
     expect(reached).toEqual(expression.test(key.join('')) ? ['q'] : []);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
 });
 
 it.each([

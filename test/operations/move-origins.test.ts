@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
 import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
@@ -116,7 +116,7 @@ it.each<[object, string]>([
   expect(find(headers)).toMatchObject({ cause: expect.stringContaining(cause) });
 });
 
-it('any headers give an existing queue or a cause', () => {
+it('any headers give an existing queue or a cause', async () => {
   const names = fc.constantFrom('x-death', 'NServiceBus.FailedQ', 'MT-Fault-InputAddress', ...Object.keys(spring('')));
   const values = fc.oneof(
     fc.jsonValue(),
@@ -127,5 +127,5 @@ it('any headers give an existing queue or a cause', () => {
     const found = find(headers);
     expect('cause' in found || facts.queues.has(found.queue)).toBe(true);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });

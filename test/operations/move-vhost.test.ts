@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { UnreadableRecord } from '../../src/cluster/runs/stored-version.js';
 import { parseVhostMoves } from '../../src/cluster/runs/vhost-moves.js';
@@ -88,7 +88,7 @@ test('opens the records of version 1, but not those of another cluster', () => {
   expect(() => parseVhostMoves({ ...stored, version: 2 }, ['rabbit@bl1'])).toThrow('a newer rabbitctl');
 });
 
-test('a damaged record is refused as such', () => {
+test('a damaged record is refused as such', async () => {
   const stored = fc.oneof(fc.jsonValue(), fc.record({ moves: fc.oneof(fc.json(), fc.string()) }));
   const property = fc.property(stored, (value) => {
     try {
@@ -97,5 +97,5 @@ test('a damaged record is refused as such', () => {
       expect(error).toBeInstanceOf(UnreadableRecord);
     }
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { messageOf } from '../../src/checks/finding.js';
 import { toStored } from '../../src/checks/preflight/verdict.js';
@@ -17,7 +17,7 @@ import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.js';
 import { seeded, textOf } from '../helpers/properties.js';
 
 describe('texts of a machine', () => {
-  it('give back any value', () => {
+  it('give back any value', async () => {
     const text = textOf([...'an ="\'\\$#\nö'], 12);
     const property = fc.property(text, text, (A, B) => {
       const variables = { A, B };
@@ -29,7 +29,7 @@ describe('texts of a machine', () => {
       const line = Object.values(variables).map((value) => Buffer.from(value).toString('base64'));
       expect(parseReport(`${line.join(' ')}\ncut`)).toEqual([Object.values(variables)]);
     });
-    fc.assert(property, seeded(500));
+    await fc.assert(property, seeded(500));
   });
 
   it('follow the quoting of systemd', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { csvTable, reportRows } from '../../src/output/csv.js';
 
@@ -20,8 +20,8 @@ it('prints a report as one table', () => {
   );
 });
 
-it('no text starts a formula or a row, with either separator', () => {
-  fc.assert(
+it('no text starts a formula or a row, with either separator', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom(...'=+-@;" \t\r\na1') }), (text) => {
       const lines = csvTable([{ [text]: text, list: [text], map: { [text]: text } }], true).split(/\r\n|[\r\n]/);
       expect(lines).toHaveLength(3);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { parseJson } from '../../src/api/json.js';
@@ -39,7 +39,7 @@ const anyObject = (depth: number): fc.Arbitrary<DataObject> =>
     .array(fc.tuple(fc.constantFrom(...words), anyData(depth)), { maxLength: 4 })
     .map((entries) => Object.fromEntries(entries));
 
-const samples = fc.sample(anyObject(3), seeded(150)).map((sample, index) => ({ index, ...sample }));
+const samples = (await fc.sample(anyObject(3), seeded(150))).map((sample, index) => ({ index, ...sample }));
 
 async function written(format: OutputFormat, items: readonly Data[], asList = true): Promise<string> {
   const writer = await openWriter(format, asList, true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countMessages } from '../../src/queues/message-counts.js';
 import { withLiveMirrors, withLiveReplicas } from '../../src/queues/queue-replicas.js';
@@ -33,7 +33,7 @@ test('without the node tool, takes the count that a quorum queue publishes after
 
 test('finds the answer of a queue with any name', async () => {
   const text = fc.string({ unit: 'grapheme' });
-  const property = fc.asyncProperty(text, text, fc.nat(), async (vhost, name, count) => {
+  const property = fc.property(text, text, fc.nat(), async (vhost, name, count) => {
     const node = toolSaying(`queue ${Buffer.from(`${vhost}\0${name}`).toString('base64')} ${count} 1\nqueues_asked\n`);
     expect(await countsOf([queue('quorum', { vhost, name })], { node })).toEqual([count]);
   });

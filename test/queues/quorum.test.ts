@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Policy } from '../../src/api/policies.js';
 import type { Queue } from '../../src/api/queues.js';
@@ -58,7 +58,7 @@ it('trusts the broker for a pattern that only it can evaluate, and blocks withou
   expect(queues.map(({ outcome }) => outcome)).toEqual(['converted', 'blocked']);
 });
 
-it('for any policies, converted and later queues keep their limit and no other queue changes', () => {
+it('for any policies, converted and later queues keep their limit and no other queue changes', async () => {
   const anyPolicy = fc
     .tuple(between(0, 4), fc.constantFrom('', '^a', 'b', 'c$', '^ab'), between(0, 3))
     .map(([priority, pattern, kind]) => {
@@ -122,7 +122,7 @@ it('for any policies, converted and later queues keep their limit and no other q
       }
     },
   );
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 it('excludes existing quorum queues from a copy, or reports that later queues lack the policy', () => {
@@ -156,8 +156,8 @@ it.each([
   expect([policyOf('qq.b'), policyOf('new'), notInherited.length]).toEqual(['qq', ofOthers, warnings]);
 });
 
-it('exact patterns cover each name once, and are short enough for every version', () => {
-  fc.assert(
+it('exact patterns cover each name once, and are short enough for every version', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.string({ unit: 'grapheme', maxLength: 20 }), { size: 'large' }), (names) => {
       const parts = exactPatterns(names);
       expect(parts.flatMap(({ queues }) => queues)).toEqual(names);

@@ -91,6 +91,23 @@ describe('a misbehaving server', () => {
     });
   });
 
+  it('that neither starts a command nor reads its input has the channel closed at the deadline', async () => {
+    const closed = Promise.withResolvers<void>();
+    const session = (accept: () => ssh2.Session) =>
+      accept().on('exec', (acceptExec) => {
+        const channel = acceptExec().pause();
+        // A paused channel emits nothing, so watch its state.
+        const timer = setInterval(() => {
+          if ((channel.incoming as { state: string }).state !== 'closed') return;
+          clearInterval(timer);
+          closed.resolve();
+        }, 20).unref();
+      });
+    const host = await listen(misbehaving({ session }));
+    await expect(host.run(['x'], { input: Buffer.alloc(8 << 20), deadline: 2000 })).rejects.toThrow(TimedOut);
+    await closed.promise;
+  });
+
   it('that ends a command without an exit code', async () => {
     const host = await listen(misbehaving({ exec: (channel) => channel.end() }));
     await expect(host.run(['x'])).rejects.toMatchObject({ name: 'Unavailable', reached: true });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { MarkedOutput, markedArgv, newMark } from '../../src/ssh/marks.js';
 import { between, inChunks, seeded } from '../helpers/properties.js';
@@ -12,7 +12,7 @@ function read(mark: string, sent: Buffer, sizes: readonly number[]) {
   return { output, own: Buffer.concat(own) };
 }
 
-it('finds the command’s own bytes amid any noise, for any chunking', () => {
+it('finds the command’s own bytes amid any noise, for any chunking', async () => {
   const mark = 'rabbitctl-mark-20071x';
   /** Any bytes, partial marks, and marks that lack their suffix. */
   const piece = fc.oneof(
@@ -38,7 +38,7 @@ it('finds the command’s own bytes amid any noise, for any chunking', () => {
       expect(found.output.noise).toEqual({ before: before.toString(), after: after?.toString() ?? '' });
     },
   );
-  fc.assert(property, seeded(3000));
+  await fc.assert(property, seeded(3000));
 });
 
 it('holds back only what may be the beginning of the mark', () => {

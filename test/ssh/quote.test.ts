@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DataError } from '../../src/errors.js';
 import { commandLine, quoteWords } from '../../src/text/quote.js';
@@ -23,14 +23,14 @@ describe('a command line', () => {
     expect(execFileSync(shell, ['-c', commandLine(['printf', '%s', all])], { encoding: 'utf8' })).toBe(all);
   });
 
-  it('has no line break, which csh would not pass on', () => {
+  it('has no line break, which csh would not pass on', async () => {
     const word = fc.string({ unit: fc.constantFrom('\n', '\\', 'n', '\x1f', '%s', '.', "'", '!', '*', ' ', '0', 'é') });
     const property = fc.property(fc.array(word, { minLength: 1 }), (words) => {
       const line = commandLine(['printf', '%s\\0', ...words]);
       expect(line).not.toContain('\n');
       expect(execFileSync('/bin/sh', ['-c', line], { encoding: 'utf8' }).split('\0').slice(0, -1)).toEqual(words);
     });
-    fc.assert(property, seeded(100));
+    await fc.assert(property, seeded(100));
   });
 
   it('sets directory and variables, odd ones too', () => {

@@ -205,6 +205,9 @@ describe('our terminal', () => {
     keyboard.emit('end');
     detach();
     keyboard.emit('data', Buffer.from('late'));
-    expect({ modes, sent: String(far.read()) }).toEqual({ modes: [true, false], sent: '\u0003\u0004' });
+    expect({ modes, sent: String(far.read(far.readableLength)) }).toEqual({
+      modes: [true, false],
+      sent: '\u0003\u0004',
+    });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ExecOptions, Host } from '../../src/ssh/host.js';
 import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
@@ -35,7 +35,7 @@ const sampleLine = (sample: string) => `rabbitctl-sudo-sample-${Buffer.from(samp
 it('removes the text of a sample with other numbers and ids, for any output and chunking', async () => {
   const text = textOf(['', '', 'pid # (a.*b)\n', 'Köln ', '\n', 'from 10.0.#.1 port\n', '[\\$]'], 3, 3);
   const ids = ['7', '42', '4194304', 'f3a9-c0de'];
-  const property = fc.asyncProperty(
+  const property = fc.property(
     text,
     text,
     listOf([0, 1, 2, 3, 4, 5, 6, 7], 3, 3),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { hideInEnvFile } from '../../src/support/env-file.js';
 import { chooseMasks } from '../../src/support/masks.js';
@@ -19,14 +19,14 @@ const secret = [
   'CTL_ERL_ARGS="+S 1 -app key SECRET"',
 ];
 
-it('shows the harmless values of rabbitmq-env.conf and no other, in any order', () => {
+it('shows the harmless values of rabbitmq-env.conf and no other, in any order', async () => {
   const property = fc.property(fc.array(fc.constantFrom(...harmless, ...secret)), (statements) => {
     const { text } = hideInEnvFile(statements.join('\n'));
     expect(text).not.toContain('SECRET');
     const isHarmless = (line: string) => harmless.includes(line);
     expect(text.split('\n').filter(isHarmless)).toEqual(statements.filter(isHarmless));
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 it.each(['cat <<END', 'KEY="open'])('hides everything after %s', (start) => {

@@ -1,4 +1,4 @@
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../src/cli/bridge.js';
 import { allFlags } from '../../src/cli/command-syntax.js';
@@ -79,9 +79,9 @@ function stringsOf(file: string): readonly { readonly place: string; readonly te
   const visit = (node: ts.Node): void => {
     if (ts.isPropertyDeclaration(node) && ts.isIdentifier(node.name) && node.name.text === 'examples') return;
     if (ts.isVariableDeclaration(node) && node.name.getText().endsWith('Script')) return;
-    if (ts.isStringLiteralLike(node) || ts.isTemplateExpression(node))
+    if (ts.isStringLiteralLikeNode(node) || ts.isTemplateExpression(node))
       found.push({ place: placeOf(file, node), text: node.getText() });
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
   if (/rabbit(mq-|mqctl |ctl )/.test(parsed(file).text)) visit(parsed(file));
   return found;

@@ -1,6 +1,7 @@
-import ts from 'typescript';
+import { relative } from 'node:path';
+import * as ts from 'typescript/ast';
 import { commandOf } from '../../src/cluster/runs/run-kind.js';
-import { importsOf, parsed, sourceFiles } from './source-imports.js';
+import { importsOf, parsed, root, sourceFiles } from './source-imports.js';
 
 /** Stands for every word that is known at run time only. */
 export const sample = '3';
@@ -59,8 +60,8 @@ function declarationsOfFindings(): ReadonlySet<ts.Statement> {
     const visit = (node: ts.Node): void => {
       if (ts.isImportDeclaration(node) || ts.isTypeNode(node) || ts.isNewExpression(node)) return;
       const used = ts.isIdentifier(node) ? declarationsIn(file).get(node.text) : undefined;
-      if (used !== undefined && returnsText(used)) found.set(used, used.getSourceFile().fileName);
-      ts.forEachChild(node, visit);
+      if (used !== undefined && returnsText(used)) found.set(used, relative(root, used.getSourceFile().fileName));
+      node.forEachChild(visit);
     };
     visit(statement);
   }
@@ -100,7 +101,7 @@ function callsIn(statement: ts.Statement): readonly ts.CallExpression[] {
   const found: ts.CallExpression[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isCallExpression(node) && node.expression.getText() === 'commandToType') found.push(node);
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
   visit(statement);
   return found;
@@ -120,7 +121,7 @@ function wordOf(node: ts.Expression): string {
 function optionsOf(node: ts.ObjectLiteralExpression): Advised['options'] {
   return Object.fromEntries(
     node.properties.flatMap((property) => {
-      if (property.name === undefined) return [];
+      if (ts.isSpreadAssignment(property)) return [];
       const name = ts.isStringLiteral(property.name) ? property.name.text : property.name.getText();
       return [[name, ts.isPropertyAssignment(property) ? literalOf(property.initializer) : undefined]];
     }),

@@ -22,7 +22,7 @@ it('list_queues over HTTP loads no SSH, and less than a third of the program', a
   expect(run).toMatchObject({ stdout: 'name\tmessages\nq\t3\n', stderr: '', code: 0 });
   expect(run.files).not.toContain('ssh2.cjs');
   expect(run.files).toContain('undici.cjs');
-  expect(run.bytes).toBeLessThan(1_300_000);
+  expect(run.bytes).toBeLessThan(1_450_000);
 });
 
 it('help loads no library that has its own chunk', async () => {

@@ -1,4 +1,4 @@
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { expect, it } from 'vitest';
 import { placeOf } from './advised-commands.js';
 import { parsed, sourceFiles } from './source-imports.js';
@@ -10,7 +10,7 @@ it('src spreads no object literal, because the compiler does not check its keys'
   for (const file of sourceFiles()) {
     const visit = (node: ts.Node): void => {
       if (ts.isSpreadAssignment(node) && isLiteral(node.expression)) found.push(placeOf(file, node));
-      ts.forEachChild(node, visit);
+      node.forEachChild(visit);
     };
     visit(parsed(file));
   }

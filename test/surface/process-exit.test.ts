@@ -1,4 +1,4 @@
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { expect, it } from 'vitest';
 import { parsed, sourceFiles } from './source-imports.js';
 
@@ -8,7 +8,7 @@ it('src calls process.exit, which cuts piped output, only after a signal or a cr
     const visit = (node: ts.Node): void => {
       if (ts.isCallExpression(node) && node.expression.getText() === 'process.exit')
         found.push(`${file}: process.exit`);
-      ts.forEachChild(node, visit);
+      node.forEachChild(visit);
     };
     visit(parsed(file));
     return found;

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
+import { API } from 'typescript/sync';
 
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
@@ -31,11 +32,15 @@ const parsedFiles = new Map<string, ts.SourceFile>();
 
 /** The file's syntax tree. */
 export function parsed(file: string): ts.SourceFile {
-  const found =
-    parsedFiles.get(file) ??
-    ts.createSourceFile(file, readFileSync(join(root, file), 'utf8'), ts.ScriptTarget.ES2023, true);
-  parsedFiles.set(file, found);
-  return found;
+  return parsedFiles.getOrInsertComputed(file, () => syntaxOf(file, readFileSync(join(root, file), 'utf8')));
+}
+
+let compiler: API | undefined;
+
+/** The compiler runs in a process of its own, which ends with this one. */
+export function syntaxOf(file: string, text: string): ts.SourceFile {
+  compiler ??= new API({ cwd: root });
+  return compiler.createSourceFile(join(root, file), text).sourceFile;
 }
 
 /** The files and packages that the entries load through static imports, directly or indirectly. */
@@ -56,16 +61,17 @@ export const loadedWith = (imports: readonly Import[]): readonly string[] =>
 export function importsOf(file: string): readonly Import[] {
   const found: Import[] = [];
   const add = (word: ts.Node | undefined, typeOnly: boolean, dynamic: boolean): void => {
-    if (word !== undefined && ts.isStringLiteralLike(word))
+    if (word !== undefined && ts.isStringLiteralLikeNode(word))
       found.push({ target: targetOf(file, word.text), typeOnly, dynamic });
   };
   const visit = (node: ts.Node): void => {
-    if (ts.isImportDeclaration(node)) add(node.moduleSpecifier, node.importClause?.isTypeOnly === true, false);
+    if (ts.isImportDeclaration(node))
+      add(node.moduleSpecifier, node.importClause?.phaseModifier === ts.SyntaxKind.TypeKeyword, false);
     if (ts.isExportDeclaration(node)) add(node.moduleSpecifier, node.isTypeOnly, false);
     if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument)) add(node.argument.literal, true, false);
     if (ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.ImportKeyword)
       add(node.arguments[0], false, true);
-    ts.forEachChild(node, visit);
+    node.forEachChild(visit);
   };
   visit(parsed(file));
   return found;

@@ -1,6 +1,6 @@
-import ts from 'typescript';
+import * as ts from 'typescript/ast';
 import { expect, it } from 'vitest';
-import { parsed, sourceFiles } from './source-imports.js';
+import { parsed, sourceFiles, syntaxOf } from './source-imports.js';
 
 /** `4.3.0`, `3.13`, or a prefix such as `3.`. */
 const versionText = /^[3-9]\.(\d+\.?){0,2}$/;
@@ -15,12 +15,12 @@ function literalVersions(file: ts.SourceFile): readonly string[] {
   const visit = (node: ts.Node): void => {
     if (ts.isCallExpression(node) && node.expression.getText() === 'commandToType') return;
     if (
-      (ts.isStringLiteralLike(node) && versionText.test(node.text)) ||
+      (ts.isStringLiteralLikeNode(node) && versionText.test(node.text)) ||
       (ts.isRegularExpressionLiteral(node) && versionPattern.test(node.text)) ||
       (ts.isBinaryExpression(node) && numberTest.test(node.getText()))
     )
       found.push(`${file.fileName}: ${node.getText()}`);
-    else ts.forEachChild(node, visit);
+    else node.forEachChild(visit);
   };
   visit(file);
   return found;
@@ -40,5 +40,5 @@ it.each([
   'Number.parseInt(version, 10) < 4',
   "const rule = { since: '4.3.0' }",
 ])('the rule finds %s', (code) => {
-  expect(literalVersions(ts.createSourceFile('sample.ts', code, ts.ScriptTarget.ES2023, true))).toHaveLength(1);
+  expect(literalVersions(syntaxOf('sample.ts', code))).toHaveLength(1);
 });

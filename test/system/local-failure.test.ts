@@ -44,17 +44,24 @@ it('discards a verdict during which this machine ran out of something, but not t
   expect(await unlessLocalFailure(async () => 'ok')).toBe('ok');
 });
 
-describe.runIf(process.platform === 'linux' && program.endsWith('.js'))('under ulimit -v', () => {
+describe.runIf(process.platform === 'linux' && program.endsWith('.js'))('with little address space', () => {
+  it('a request works under ulimit -v', async () => {
+    const { url } = await broker({ 'GET users': [{ name: 'ann', tags: [] }] });
+    const argv = programArgv(['--config', '/dev/null', '--url', url, '--api-only', 'list_users']);
+    const ran = await tryRun(['sh', '-c', 'ulimit -v 4000000; exec "$@"', 'sh', ...argv], {
+      env: { PATH: process.env.PATH },
+    });
+    expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining('ann') });
+  });
+
   it.each([
     [['list_users'], 71],
     [['health'], 71],
     [['health', '--nagios'], 3],
-  ])('%j names the limit', async (words, code) => {
+  ])('%j names the limit if WebAssembly gets no memory', async (words, code) => {
     const { url } = await broker();
-    const argv = programArgv(['--config', '/dev/null', '--url', url, '--api-only', ...words]);
-    const ran = await tryRun(['sh', '-c', 'ulimit -v 4000000; exec "$@"', 'sh', ...argv], {
-      env: { PATH: process.env.PATH },
-    });
+    const [node = '', ...rest] = programArgv(['--config', '/dev/null', '--url', url, '--api-only', ...words]);
+    const ran = await tryRun([node, '--wasm-max-mem-pages=1', ...rest], { env: { PATH: process.env.PATH } });
     expect(ran.code).toBe(code);
     expect(ran.stdout + ran.stderr).toMatch(/^[^\n]*on this machine: its address space is limited\n/);
   });

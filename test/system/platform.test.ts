@@ -18,7 +18,7 @@ import { hostOfOptions, parseOptions } from '../../src/ssh/ssh-config.js';
 import { needsOpenSshOnWindows } from '../../src/ssh/ssh-host.js';
 import { windowsPath } from '../../src/ssh/windows.js';
 import { isOutsideProfile, isWindows, programFile, skipCurrentDirectory } from '../../src/system/platform.js';
-import { canStartOnWindows, windowsLaunch } from '../../src/system/windows-program.js';
+import { canStartOnWindows, windowsCommand } from '../../src/system/windows-program.js';
 import { commandLine, optionToAdd } from '../../src/text/advice.js';
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-platform-'));
@@ -110,8 +110,19 @@ describe('a program on Windows', () => {
     install('two/script.ps1');
     vi.stubEnv('PATH', dirname(batch));
     expect(['hook', 'hook.cmd', 'script.ps1', 'absent'].map(canStartOnWindows)).toEqual([true, true, false, false]);
-    expect(windowsLaunch(['tool', 'a']).command).toBe(second);
-    expect(windowsLaunch(['absent']).command).toMatch(/\\System32\\absent$/);
+    expect(windowsCommand('tool')).toEqual([second]);
+    expect(windowsCommand('absent')[0]).toMatch(/\\System32\\absent$/);
+    expect(windowsCommand(batch.slice(0, -'.cmd'.length))).toEqual([batch]);
+  });
+
+  test.each(['#!/usr/bin/env tool', '#! /bin/tool'])('may be a script that begins with %s', (line) => {
+    const script = join(dirname(batch), 'script');
+    writeFileSync(script, `${line}\r\n`, { mode: 0o755 });
+    vi.stubEnv('PATH', dirname(batch));
+    expect(windowsCommand(script)).toEqual([second, script]);
+    expect(canStartOnWindows(script)).toBe(true);
+    vi.stubEnv('PATH', '');
+    expect(canStartOnWindows(script)).toBe(false);
   });
 
   test.each([true, false])('tells its children to skip the current directory: %s', (windows) => {

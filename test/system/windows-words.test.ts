@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { changedJsonHint, unescapedWords, windowsLine } from '../../src/system/windows-words.js';
 import { commandToWrite } from '../../src/text/advice.js';
@@ -44,7 +44,7 @@ test('names the shell if another program gets a word that has no common spelling
   expect(windowsLine(['ssh-add', "C:\\$it's"])).toBe("in PowerShell: ssh-add 'C:\\$it''s'");
 });
 
-test('any words come back from a line that has no character which a shell reads inside quotes', () => {
+test('any words come back from a line that has no character which a shell reads inside quotes', async () => {
   const word = fc
     .array(fc.constantFrom(...awkward, '\\', 'x', '41', ' '), { maxLength: 4 })
     .map((parts) => parts.join(''));
@@ -54,7 +54,7 @@ test('any words come back from a line that has no character which a shell reads 
     const read = [...line.matchAll(/"([^"]*)"|\S+/g)].map(([bare, quoted]) => quoted ?? bare);
     expect(unescapedWords(read.slice(1))).toEqual(['delete_queue', ...words]);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 test.skipIf(lacks('pwsh'))(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hideInLog } from '../../src/cli/support/log-lines.js';
 import { Terminal } from '../../src/cli/terminal.js';
@@ -40,8 +40,8 @@ describe('a URI as people write it', () => {
     ['in a difference', (uri) => fieldsText([{ field: 'value', from: { uri }, to: { uri: [uri], password: 'SEC' } }])],
     ['in a refusal', (uri) => hideSecrets(refusalOf(uri))],
     ['in a logged refusal', (uri) => hideSecrets(`[error] <<${JSON.stringify(refusalOf(uri))}>>`)],
-  ])('shows no part of its password %s, even with a wrong scheme', (_, show) => {
-    forAll(fc.oneof(uris(), uris('', ['', 'amqp:/', ' amqp://'])), (uri) => {
+  ])('shows no part of its password %s, even with a wrong scheme', async (_, show) => {
+    await forAll(fc.oneof(uris(), uris('', ['', 'amqp:/', ' amqp://'])), (uri) => {
       expect(show(uri)).not.toMatch(leak);
     });
   });
@@ -53,8 +53,8 @@ describe('a URI as people write it', () => {
     ['JSON', '"', (uri) => JSON.stringify({ uri, node: 'rabbit@mq2' }).replaceAll('/', '\\/')],
     ['an Erlang term', '"', (uri) => `{<<${JSON.stringify(uri)}>>,rabbit@mq2}`],
     ['a list of bytes', '', (uri) => `{<<${Buffer.from(uri).join()}>>,rabbit@mq2}`],
-  ])('loses its password in %s, and the rest stays', (_, end, embed) => {
-    forAll(fc.oneof(uris(end), uris('@')), (uri) => {
+  ])('loses its password in %s, and the rest stays', async (_, end, embed) => {
+    await forAll(fc.oneof(uris(end), uris('@')), (uri) => {
       const shown = hideSecrets(embed(uri));
       expect(shown).not.toMatch(leak);
       expect(shown).toContain('rabbit@mq2');

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeChunks, decodeText, utf8Chunks } from '../../src/text/text-input.js';
 import { decodeAsciiFormat, decodeLines, decodeLogLines, readText } from '../../src/text/text-lines.js';
@@ -20,7 +20,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 
 describe('text', () => {
   it.each(Object.entries(encodings))('in %s decodes the same whole and in random chunks', async (_, encode) => {
-    const property = fc.asyncProperty(anyText, chunkSizes, async (text, sizes) => {
+    const property = fc.property(anyText, chunkSizes, async (text, sizes) => {
       expect(decodeText(encode(text), source)).toBe(text);
       expect(Buffer.concat(await all(utf8Chunks(inChunks(encode(text), sizes), source))).toString()).toBe(text);
     });
@@ -28,7 +28,7 @@ describe('text', () => {
   });
 
   it('with a damaged byte is refused with the line number, unless it is still valid UTF-8', async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       anyText,
       chunkSizes,
       position,
@@ -69,7 +69,7 @@ describe('text', () => {
 
 describe('lines', () => {
   it.each(savedForms)('in %s decode the same in random chunks', async (_, save) => {
-    const property = fc.asyncProperty(anyText, chunkSizes, fc.boolean(), async (text, sizes, isOpen) => {
+    const property = fc.property(anyText, chunkSizes, fc.boolean(), async (text, sizes, isOpen) => {
       const bytes = save(isOpen ? text : `${text}\n`);
       for (const decode of [decodeLines, decodeLogLines])
         expect(await all(decode(inChunks(bytes, sizes), source))).toEqual(text.split('\n'));

@@ -41,7 +41,7 @@ export class FlowClients {
     const { hosts } = this.#lab;
     const { signal } = this.#end;
     const loop = async () => {
-      for (let [at, number] = [host, 0]; !signal.aborted; ) {
+      for (let [at, number] = [host, 0]; !signal.aborted;) {
         const target = { hostname: hosts[at % hosts.length]?.address ?? '', username: user, password: user, vhost };
         const protocol = this.#tls ? 'amqps' : 'amqp';
         const link = await connect({ ...target, protocol }, { ...this.#tls, timeout: 3000 }).catch(() => undefined);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Frame, type Line, segment } from '../../src/watch/layout.js';
 import { type Size, screenLines } from '../../src/watch/screen-lines.js';
@@ -26,7 +26,7 @@ test('sends colours only if enabled, but always bold and reverse', () => {
   expect(new Frame(false).update(tones, size)).toContain('Ha\x1b[1mb\x1b[22m\x1b[7mc\x1b[27m');
 });
 
-test('any sequence of frames gives the same screen as a full redraw', () => {
+test('any sequence of frames gives the same screen as a full redraw', async () => {
   const names = ['注文キュー', 'orders', 'e\u0301le\u0300ve', 'a注b文c', 'x'.repeat(70), '   ', 'キ', 'ab'];
   const at = { columns: 80, rows: 24 };
   const lists = fc.uniqueArray(fc.tuple(fc.constantFrom(...names), between(0, 999_999)), {
@@ -47,5 +47,5 @@ test('any sequence of frames gives the same screen as a full redraw', () => {
       expect(grid.text).toEqual(anew.text);
     }
   });
-  fc.assert(property, seeded(20));
+  await fc.assert(property, seeded(20));
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import { Unavailable } from '../../src/errors.js';
@@ -71,15 +71,10 @@ test('the help fits 80×24', async () => {
 test('any keys on any screen draw only inside it', async () => {
   const keys = [...'/cjks? \r\t\x1b\x7f注\x00', '\x1b[F', '\x1b[5~'];
   const queues = withQueues({ longest: [queueRecord('注'.repeat(80), 2), queueRecord('a\x07\n', 1)] });
-  const property = fc.asyncProperty(
-    between(1, 90),
-    between(1, 25),
-    listOf(keys, 40, 20),
-    async (columns, rows, typed) => {
-      const { press } = open(queues, columns, rows);
-      for (const key of typed) await expect(press(key)).resolves.not.toMatch(/undefined|NaN/);
-    },
-  );
+  const property = fc.property(between(1, 90), between(1, 25), listOf(keys, 40, 20), async (columns, rows, typed) => {
+    const { press } = open(queues, columns, rows);
+    for (const key of typed) await expect(press(key)).resolves.not.toMatch(/undefined|NaN/);
+  });
   await fc.assert(property, seeded(15));
 });
 

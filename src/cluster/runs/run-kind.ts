@@ -18,13 +18,7 @@ export type ShardingKind = 'declare-sharded-queue' | 'delete-sharded-queue';
 
 /** Kinds that act on the nodes named on the command line. */
 export type NodeKind =
-  | 'restart-node'
-  | 'drain-node'
-  | 'add-node'
-  | 'remove-node'
-  | 'replace-node'
-  | 'repair-node'
-  | 'create-cluster';
+  'restart-node' | 'drain-node' | 'add-node' | 'remove-node' | 'replace-node' | 'repair-node' | 'create-cluster';
 
 /** Kinds that act on a whole cluster that may be stopped, with no node to query and no lock. */
 export type StopKind = 'stop-cluster' | 'start-cluster';

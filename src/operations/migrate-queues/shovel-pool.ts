@@ -72,7 +72,7 @@ export class ShovelPool {
     await this.fill(moves, lengthOf).finally(() => {
       this.#countOf = undefined;
     });
-    for (const end = clock.now() + countedMs; this.#running.size > 0 && clock.now() < end; ) {
+    for (const end = clock.now() + countedMs; this.#running.size > 0 && clock.now() < end;) {
       await clock.sleep(50, signal);
       const left = new Set(await listShovels(this.run, this.route));
       for (const name of this.#running.keys()) if (!left.has(name)) this.#running.delete(name);

@@ -185,7 +185,7 @@ export class Side extends StateWork implements VhostRun {
     const warn = (text: string) => this.warn(`${this.name}: ${text}`);
     const options = { vhost, login, signal, warn, url: cluster.amqpUrl, name: 'rabbitctl (move-vhost)' };
     // Behind a load balancer, the node may not know the new user or limit yet.
-    for (let refusals = 0; this.sessions.length < lanes; ) {
+    for (let refusals = 0; this.sessions.length < lanes;) {
       try {
         this.sessions = [...this.sessions, await openAmqp(cluster, options)];
       } catch (cause) {

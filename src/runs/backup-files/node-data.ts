@@ -154,7 +154,7 @@ async function upload(
   const source = await readingFile(file, () => open(file, 'r'));
   try {
     let tenth = -1;
-    for (let sent = await uploadedBytes(member, home, sha256, size); sent < size; ) {
+    for (let sent = await uploadedBytes(member, home, sha256, size); sent < size;) {
       signal.throwIfAborted();
       if (Math.floor((sent / size) * 10) > tenth) {
         tenth = Math.floor((sent / size) * 10);

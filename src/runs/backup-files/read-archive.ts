@@ -95,7 +95,7 @@ class TarReader {
   }
 
   read(chunk: Uint8Array): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const wanted = this.#content || this.#padding || blockSize - this.#filled;
       const part = chunk.subarray(at, at + wanted);
       at += part.length;

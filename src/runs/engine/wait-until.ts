@@ -45,7 +45,7 @@ export async function waitUntil(ask: Poll, options: PollOptions): Promise<void> 
   const { clock, signal, timeout, report, every = 2000, times = 1, helps = isRetryable } = options;
   const limit = new TimeLimit(clock, timeout);
   let pause = Math.min(200, every);
-  for (let successes = 0; ; ) {
+  for (let successes = 0; ;) {
     signal.throwIfAborted();
     const askedAt = clock.now();
     const answer = await ask(limit.renew).catch((error: unknown) => {
@@ -131,7 +131,7 @@ export async function withTimeLimit<T>(
   const finished = new AbortController();
   const limit = new TimeLimit(clock, seconds);
   const expire = async (): Promise<never> => {
-    for (let end: number | undefined; end !== limit.end; ) {
+    for (let end: number | undefined; end !== limit.end;) {
       end = limit.end;
       await clock.sleep(Math.max(0, end - clock.now()), finished.signal);
     }

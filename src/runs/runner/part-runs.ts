@@ -96,7 +96,7 @@ async function planWhenSettled(
   { state, timeout }: NewPart,
   plan: () => Promise<PlanResult>,
 ): Promise<PlanResult> {
-  for (const begun = clock.now(); ; ) {
+  for (const begun = clock.now(); ;) {
     const waitedMs = clock.now() - begun;
     const planned = await plan();
     signal.throwIfAborted();

@@ -31,7 +31,7 @@ export async function* callInBatches<Item>(
   { items, callOf, on }: BrokerCalls<Item>,
 ): AsyncGenerator<readonly CallOutcome<Item>[]> {
   const calls = items.map((item) => `fun() -> ${callOf(item)} end`);
-  for (let done = 0; done < items.length; ) {
+  for (let done = 0; done < items.length;) {
     engine.signal.throwIfAborted();
     await engine.lock.check();
     const run = (via: Member) => runBatch(via, firstBatch(calls.slice(done)), timeout);

@@ -52,7 +52,7 @@ const maxIdleRounds = 5;
 async function mendThrough(node: ToolNode, { clock, signal, emit }: Engine): Promise<readonly OldQueue[]> {
   const found = await listOldQueues(node);
   let left = found;
-  for (let idle = 0; left.length > 0 && idle < maxIdleRounds; ) {
+  for (let idle = 0; left.length > 0 && idle < maxIdleRounds;) {
     // The next look shows whether this has worked.
     await node.tool('rabbitmqctl', ['eval', mendExpression], { quiet: true, deadline: 120_000 });
     await clock.sleep(2000, signal);

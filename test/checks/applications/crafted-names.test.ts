@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseConsumerTimeouts } from '../../../src/checks/applications/consumer-timeouts.js';
 import { parseDisconnect } from '../../../src/checks/applications/disconnects.js';
@@ -77,16 +77,16 @@ const refusedLogin = (login: string, given = '') =>
   `${amqpError(`${given}, state: starting`)}\nPLAIN login refused: user '${login}' - invalid credentials`;
 const ofLogin = { level: 'warning', lines: 2, commands: ['list_users', 'change_password', 'log_tail'] };
 
-it('a login name stays the user of one refused login', () => {
+it('a login name stays the user of one refused login', async () => {
   const property = fc.property(name, format, (login, write) => {
     const { refusals, others } = read(write(refusedLogin(login), noon));
     expect(refusals).toMatchObject([{ user: login, vhost: undefined, code: '403', mayPass: true, times: [noon] }]);
     expect([others, judged(refusals)]).toEqual([[], ofLogin]);
   });
-  fc.assert(property, seeded(80));
+  await fc.assert(property, seeded(80));
 });
 
-it('a connection name changes nothing, or at worst hides the entry of its own client', () => {
+it('a connection name changes nothing, or at worst hides the entry of its own client', async () => {
   const property = fc.property(name, name, format, (given, login, write) => {
     const closed = write(`closing AMQP connection <0.7.0> (${peer} - ${given})`, noon, 'info');
     const { refusals, others } = read(closed + write(refusedLogin(login, ` - ${given}`), noon));
@@ -94,10 +94,10 @@ it('a connection name changes nothing, or at worst hides the entry of its own cl
     expect(refusals).toMatchObject(isAmbiguous ? [] : [{ user: login, vhost: undefined, code: '403' }]);
     expect(others).toEqual([]);
   });
-  fc.assert(property, seeded(80));
+  await fc.assert(property, seeded(80));
 });
 
-it('the name of a queue or a virtual host stays in its refusal', () => {
+it('the name of a queue or a virtual host stays in its refusal', async () => {
   const property = fc.property(name, format, (text, write) => {
     const queue = `${channelError()}\n${exception('basic.consume', 'not_found', `no queue '${text}' in vhost 'shop'`)}`;
     const vhost = `${amqpError(", user: 'app', state: opening")}\nvhost x${text} not found`;
@@ -109,7 +109,7 @@ it('the name of a queue or a virtual host stays in its refusal', () => {
     const commands = ['list_vhosts', 'declare_queue', 'log_tail'];
     expect([others, judged(refusals)]).toEqual([[], { level: 'warning', lines: 3, commands }]);
   });
-  fc.assert(property, seeded(80));
+  await fc.assert(property, seeded(80));
 });
 
 /** Each has been seen with such names in the logs of real nodes. */
@@ -128,7 +128,7 @@ const [selectLines] = /^select_lines\(\).*?^\}$/ms.exec(script('checks/machine/s
 const started = logged('Server startup complete; 3 plugins started.', noon - 9000, 'info');
 const events = { started: /Server startup complete/, failed: /BOOT FAILED/ };
 
-it('no name tells the state of the node, or the reason of a failed boot', () => {
+it('no name tells the state of the node, or the reason of a failed boot', async () => {
   const long = fc.tuple(fc.constantFrom(0, 70), crafted).map(([count, text]) => '\n'.repeat(count) + text);
   const property = fc.property(carrying(long), (entry) => {
     const log = shell(`${selectLines}\nselect_lines 60 1`, started + entry);
@@ -139,7 +139,7 @@ it('no name tells the state of the node, or the reason of a failed boot', () => 
     const select = `${script('checks/facts/scripts/log-entries.sh')}select_entries 'Deprecated features: '`;
     expect(shell(select, entry)).toBe('');
   });
-  fc.assert(property, seeded(80));
+  await fc.assert(property, seeded(80));
 });
 
 it('a cut inside an entry does not make a new entry of its rest', () => {
@@ -152,12 +152,12 @@ it('a cut inside an entry does not make a new entry of its rest', () => {
   }
 });
 
-it('a login has the user that the broker names', () => {
+it('a login has the user that the broker names', async () => {
   const property = fc.property(name, format, (given, write) => {
     const entry = `connection ${peer} - ${given}: user 'app' authenticated and granted access to vhost '/'`;
     expect(loginsIn(write(entry, noon, 'info'))).toMatchObject([{ user: 'app', host: '10.0.0.9', name: given }]);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 it('in a log of 3.8, where a name can be a whole entry, nothing advises a change', () => {
@@ -172,7 +172,7 @@ it('in a log of 3.8, where a name can be a whole entry, nothing advises a change
   expect(damagedDataIn(old(`x'\n${logged(damage, noon)}`))).toBeUndefined();
 });
 
-it('a name adds no line to a text, a table or an advised command', () => {
+it('a name adds no line to a text, a table or an advised command', async () => {
   const table = { columns: ['connection_name', 'user'], streamed: true };
   const property = fc.property(crafted, (text) => {
     const command = commandLine(['printf', '%s', text], '', false);
@@ -184,5 +184,5 @@ it('a name adds no line to a text, a table or an advised command', () => {
     expect(execFileSync('bash', ['-c', command], { encoding: 'utf8' })).toBe(text);
     expect(namesOf([{ kind: 'queue', name: text }])).toEqual([text]);
   });
-  fc.assert(property, seeded(60));
+  await fc.assert(property, seeded(60));
 });

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { mergeRefusals, parseRefusal } from '../../../src/checks/applications/refusal.js';
 import { refusalAdvice } from '../../../src/checks/applications/refusal-advice.js';
@@ -154,13 +154,13 @@ it.each([
   expect(refusalsIn(log)).toMatchObject([{ user: 'app', code: '404', cause, mayPass: true }]);
 });
 
-it('keeps any user and queue name', () => {
+it('keeps any user and queue name', async () => {
   const name = textOf(['q', 'ö', '.', '$&', '(', '<', '"', '/', ' x', "'s"], 8, 1);
   const property = fc.property(name, name, (user, queue) => {
     const found = parseRefusal(`${stamp(noon)}${channelError(user)} ${wrongType(queue)}`, '');
     expect(found).toMatchObject({ user, vhost: 'shop', cause: expect.stringContaining(`queue '${queue}'`) });
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 it('doctor fails while a refusal goes on, then warns, then passes', () => {

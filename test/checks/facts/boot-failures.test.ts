@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { reasonInLog } from '../../../src/checks/facts/boot-failures.js';
 import { between, listOf, seeded } from '../../helpers/properties.js';
@@ -45,7 +45,7 @@ it('explains the text of rabbit_prelaunch_erlang_compat', () => {
   expect(reasonInLog('{error,{erlang_version_too_old,')).toBe('its Erlang is too old');
 });
 
-it('explains the latest attempt, in any order of the files', () => {
+it('explains the latest attempt, in any order of the files', async () => {
   const property = fc.property(
     fc.constantFrom(...reasons),
     listOf(reasons, 3, 1),
@@ -56,7 +56,7 @@ it('explains the latest attempt, in any order of the files', () => {
       expect(reasonInLog(log)).toContain(reason);
     },
   );
-  fc.assert(property, seeded(200));
+  await fc.assert(property, seeded(200));
 });
 
 it('keeps a reason during the next attempt, and forgets it after a successful boot', () => {

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { crashReasons, logExcerpt } from '../../../src/checks/facts/crash-reasons.js';
 import { explainFailedBoot } from '../../../src/checks/facts/failed-boot.js';
@@ -49,7 +49,7 @@ test('leaves out the helper programs that a stop has ended', () => {
   expect(textsIn(logged('    reason: {port_died,normal}'))).toEqual([]);
 });
 
-test('finds any reason below any supervisors', () => {
+test('finds any reason below any supervisors', async () => {
   const wrappers = fc.array(fc.constantFrom('{shutdown,%}', '{failed_to_start_child,sup,\n      %}', '{error,%}'), {
     maxLength: 12,
   });
@@ -57,7 +57,7 @@ test('finds any reason below any supervisors', () => {
     const term = outer.reduce((inner, wrapper) => wrapper.replace('%', inner), reason);
     expect(textsIn(logged(`    reason: ${term}\n    offender: []`))).toEqual([reason]);
   });
-  fc.assert(property, seeded(200));
+  await fc.assert(property, seeded(200));
 });
 
 test('an excerpt keeps a crash among later errors, and has no secret', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseConfig } from '../../../src/config/config-parser.js';
 import { convertRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.js';
@@ -89,7 +89,7 @@ it.each([
   'hostname = "mq"\nport = 15671\ntls = true\nusername = "ops"\npath_prefix = "/mq/api"',
 ])('a stray character in %j is refused, named or harmless to TLS', async (lines) => {
   const strays = fc.constantFrom(...'"\'“\\ \u00a0=:[]%x\x7f');
-  const property = fc.asyncProperty(between(0, lines.length), strays, async (at, stray) => {
+  const property = fc.property(between(0, lines.length), strays, async (at, stray) => {
     const typed = lines.slice(0, at) + stray + lines.slice(at);
     const converted = await convert(typed).catch((error: unknown) => error);
     if (typeof converted !== 'string') expect(converted, typed).toBeInstanceOf(DataError);

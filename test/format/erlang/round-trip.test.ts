@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseErlang } from '../../../src/format/erlang/parse.js';
 import { printErlang, printErlangLine } from '../../../src/format/erlang/print.js';
@@ -33,7 +33,7 @@ function terms(depth: number): fc.Arbitrary<Term> {
   );
 }
 
-test('any term survives printing and reading', () => {
+test('any term survives printing and reading', async () => {
   const property = fc.property(terms(5), (term) => {
     for (const otp of [25, 27]) {
       for (const unicode of [false, true]) {
@@ -47,5 +47,5 @@ test('any term survives printing and reading', () => {
     }
     expect(parseErlang(printErlangLine(term))).toEqual(term);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });

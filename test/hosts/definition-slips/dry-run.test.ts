@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { getOverview } from '../../../src/api/overview.js';
 import { findObstacles } from '../../../src/definitions/import-obstacles.js';
@@ -47,7 +47,10 @@ function slipTests(lab: () => Lab): void {
     const broker = await fetchBroker(client, version);
     const slips = allSlips(vhost);
     const count = Math.min(slips.length, 200 * Number(process.env.RABBITCTL_SCHEDULES ?? 1));
-    const [chosen = []] = fc.sample(fc.subarray([...slips.keys()], { minLength: count, maxLength: count }), seeded(1));
+    const [chosen = []] = await fc.sample(
+      fc.subarray([...slips.keys()], { minLength: count, maxLength: count }),
+      seeded(1),
+    );
     const wrong: string[] = [];
     let unsure = 0;
     const exported = async (kind: string) =>

@@ -1,5 +1,5 @@
 import { deflateSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { onAbort } from '../../../src/async/on-abort.js';
 import { callTool } from '../../../src/cluster/tool-call.js';
@@ -26,8 +26,8 @@ function printed(stdout: string, stderr = '', width = 60_000): string {
 describe('the answer of erl_call', () => {
   const text = fc.oneof(fc.string({ unit: 'binary', size: 'medium' }), fc.constant(printed('forged')));
 
-  it('is the exact text, whatever sudo prints around it', () => {
-    fc.assert(
+  it('is the exact text, whatever sudo prints around it', async () => {
+    await fc.assert(
       fc.property(text, text, between(1, 90), fc.string(), fc.string(), (out, err, width, before, after) => {
         const stdout = before + printed(out, err, width) + after;
         const expected = output({ stdout: out, stderr: err, code: err === '' ? 0 : 69 });
@@ -37,8 +37,8 @@ describe('the answer of erl_call', () => {
     );
   });
 
-  it('is exact or lost, if a part is missing', () => {
-    fc.assert(
+  it('is exact or lost, if a part is missing', async () => {
+    await fc.assert(
       fc.property(text, position, between(1, 400), (out, at, length) => {
         const whole = printed(out, '', 20);
         const stdout = whole.slice(0, at % whole.length) + whole.slice((at % whole.length) + length);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { script } from '../../../src/ssh/script.js';
 import { seeded } from '../../helpers/properties.js';
@@ -18,12 +18,12 @@ function hashOf(content: string): string {
   return execFileSync('sh', ['-c', program, 'sh', file], { encoding: 'utf8' }).trim();
 }
 
-it('ignores a line end and the white space after it', () => {
+it('ignores a line end and the white space after it', async () => {
   const ends = fc.constantFrom('', '\n', '\r', '\r\n', '\n\n', '\n  \r\n ');
   const property = fc.property(fc.string({ minLength: 1 }), ends, (cookie, end) => {
     expect(hashOf(cookie + end)).toBe(createHash('sha256').update(cookie).digest('hex'));
   });
-  fc.assert(property, seeded(40));
+  await fc.assert(property, seeded(40));
 });
 
 it.each(['AB ', ' AB', 'AB \n', 'A\nB', '\nAB', 'AB\nmore', 'AB\n\t'])('does not take %j for AB', (content) => {

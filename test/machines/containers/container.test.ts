@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { containerOf } from '../../../src/machines/containers/engines.js';
 import { localHost } from '../../../src/ssh/local.js';
@@ -33,10 +33,10 @@ it.each([
   expect(read(line)).toEqual(expected);
 });
 
-it('finds the pod, its container and its namespace in any order of the options', () => {
+it('finds the pod, its container and its namespace in any order of the options', async () => {
   const parts = [['mq-0'], ['-i'], ['-c', 'rabbitmq'], ['-n', 'shop'], ['--quiet']];
   const property = fc.property(fc.shuffledSubarray(parts, { minLength: parts.length }), (order) => {
     expect(read(`kubectl exec ${order.flat().join(' ')} --`)).toEqual(['pod', 'mq-0', 'kubectl -n shop', 'rabbitmq']);
   });
-  fc.assert(property, seeded(100));
+  await fc.assert(property, seeded(100));
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   type PolicyEntry,
@@ -14,14 +14,14 @@ const printed = ({ version, priority, isInstalled, inRepository }: Omit<PolicyEn
     isInstalled ? '        100 /var/lib/dpkg/status\n' : '',
   ].join('');
 
-test('reads back every version table, and ignores a simulation after them', () => {
+test('reads back every version table, and ignores a simulation after them', async () => {
   const row = fc.record({
     version: fc.stringMatching(/^(\d:)?\d[a-z\d.+~-]{0,12}$/),
     priority: fc.integer({ min: -100, max: 30_000 }),
     isInstalled: fc.boolean(),
     inRepository: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.stringMatching(/^erlang[a-z\d-]{0,8}$/), fc.array(row))), (tables) => {
       const text = tables.map(
         ([name, rows]) =>

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { fillTemplate } from '../../../src/machines/packages/command.js';
 import { versionInTag } from '../../../src/machines/packages/image-tag.js';
@@ -41,7 +41,7 @@ test.each([
   expect(set()).toBe(after);
 });
 
-test('keeps the other lines, the mode and a link, and leaves no copy', () => {
+test('keeps the other lines, the mode and a link, and leaves no copy', async () => {
   const { directory, file, set } = project();
   symlinkSync('real', file);
   const lines = textOf(['A=', '$B', '%s', '\\n', '&', '"', "'", ' ', '#', 'ü', '\n', '\r\n', '.'], 12);
@@ -49,7 +49,7 @@ test('keeps the other lines, the mode and a link, and leaves no copy', () => {
     writeFileSync(file, `${above}\nRABBITMQ_VERSION=4.1.3\n${below}`, { mode: 0o640 });
     expect(set()).toBe(`${above}\nRABBITMQ_VERSION=4.2.5\n${below}`);
   });
-  fc.assert(property, seeded(40));
+  await fc.assert(property, seeded(40));
   expect([lstatSync(file).isSymbolicLink(), statSync(file).mode & 0o777]).toEqual([true, 0o640]);
   expect(readdirSync(directory).toSorted()).toEqual(['.env', 'real']);
 });

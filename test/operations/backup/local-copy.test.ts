@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { systemClock } from '../../../src/async/clock.js';
 import { withBrokerPaths } from '../../../src/machines/broker/broker-scripts.js';
@@ -110,7 +110,7 @@ it('keeps the copy after a failed download, but deletes a damaged one', async ()
   expect(await hasLocalCopy(contextWith())).toBe(false);
 });
 
-it('separates progress from messages wherever the output is cut', () => {
+it('separates progress from messages wherever the output is cut', async () => {
   const text = 'rabbitctl-size:30\ntar: no access\ntar: rabbitctl-records:2\nthe end';
   const property = fc.property(fc.nat(text.length), (at) => {
     const shown: string[] = [];
@@ -118,5 +118,5 @@ it('separates progress from messages wherever the output is cut', () => {
     for (const part of [text.slice(0, at), text.slice(at)]) output.take(part);
     expect([shown, output.messages]).toEqual([['0/30720', '20480/30720'], 'tar: no access\nthe end']);
   });
-  fc.assert(property, seeded(100));
+  await fc.assert(property, seeded(100));
 });

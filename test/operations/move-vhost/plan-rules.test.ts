@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ManagementApi } from '../../../src/api/management-api.js';
 import { lockedOutForGood } from '../../../src/operations/move-vhost/client-checks.js';
@@ -60,7 +60,7 @@ test('topic bindings that share a message always block', async () => {
     fc.array(fc.constantFrom(...all), { minLength: 1, maxLength: 3 }).map((some) => some.join('.'));
   // The broker refuses more.
   const pattern = words('a', 'b', '*', '#').filter((one) => one !== '#.#.#');
-  const property = fc.asyncProperty(pattern, pattern, words('a', 'b'), async (ours, theirs, routingKey) => {
+  const property = fc.property(pattern, pattern, words('a', 'b'), async (ours, theirs, routingKey) => {
     const routes = new Map([['events', { type: 'topic', bindings: [bound('one', ours), bound('other', theirs)] }]]);
     fc.pre(reachedQueues(routes, { exchange: 'events', routingKey }).length === 2);
     expect(await sharing('topic', ours, theirs)).toHaveLength(1);
@@ -163,7 +163,7 @@ test('the way back blocks if it locks out applications that the first move did n
   expect(found({ targetServed: true, peers: ['rabbit@third'] })).toEqual([]);
 });
 
-test('finds the host of each URI that names the virtual host', () => {
+test('finds the host of each URI that names the virtual host', async () => {
   const hosts = (uri: unknown, vhost: string) =>
     hostsEntering({ component: 'shovel', value: { 'src-uri': uri } }, vhost);
   expect(hosts(['amqp://', 'amqp://MQ1:5672', 'amqp://mq2/other'], '/')).toEqual(['', 'mq1']);
@@ -174,5 +174,5 @@ test('finds the host of each URI that names the virtual host', () => {
     const uri = `amqps://app:${encodeURIComponent(password)}@${name}${at}/${encodeURIComponent(vhost)}?heartbeat=5`;
     expect([hosts(uri, vhost), hosts(uri, `${vhost}x`)]).toEqual([[name], []]);
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });

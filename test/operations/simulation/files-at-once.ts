@@ -32,5 +32,5 @@ export const mkdir = async (directory: string, options: { recursive: true; mode:
   mkdirSync(directory, options);
 export const rename = async (from: string, to: string) => renameSync(from, to);
 export const statfs = async (directory: string) => statfsSync(directory);
-export const readFile = async (file: string, encoding?: 'utf8') => readFileSync(file, encoding);
+export const readFile = async (file: string, encoding?: 'utf8') => readFileSync(file, { encoding });
 export const stat = async (...args: Parameters<typeof statSync>) => statSync(...args);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { locateBroker, locateData, withBrokerPaths } from '../../../src/machines/broker/broker-scripts.js';
 import { replaceDataScript } from '../../../src/runs/backup-files/node-data-scripts.js';
@@ -128,7 +128,7 @@ it.each([
   expect([status, stderr.toString()]).toEqual([1, expect.stringContaining(reason)]);
 });
 
-it('finds a directory in Erlang terms, whatever the layout and the other settings', () => {
+it('finds a directory in Erlang terms, whatever the layout and the other settings', async () => {
   const gap = fc.constantFrom('', ' ', '\n\t', ' % {data_dir, "/comment"} [\n');
   const other = fc.constantFrom('{a, 1}', '{b, [{data_dir, "/deeper"}]}', '{c, "50% ] of"}', '{d, []}');
   const property = fc.property(gap, other, fc.stringMatching(/^\/[a-z%]{1,8}$/), (space, setting, path) => {
@@ -136,7 +136,7 @@ it('finds a directory in Erlang terms, whatever the layout and the other setting
     writeFileSync(join(place, 'advanced.config'), terms.replace(/ (?!\]? ?of)/g, space).replace('@', path));
     expect(shell(`${locateData}places_in advanced.config | grep ^ra`)).toBe(`ra.data_dir ${path}\n`);
   });
-  fc.assert(property, seeded(40));
+  await fc.assert(property, seeded(40));
 });
 
 it('leaves out the folder of a repair, which holds the old cookie', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { omittedFilesOf } from '../../../src/runs/backup-files/omitted-files.js';
 import { seeded } from '../../helpers/properties.js';
@@ -14,7 +14,7 @@ const forms = [
   'SERVER_ADDITIONAL_ERL_ARGS="-proto_dist inet_tls -ssl_dist_optfile PATH"',
 ];
 
-it('finds a file in every format, unless the backup has it or the line is a comment', () => {
+it('finds a file in every format, unless the backup has it or the line is a comment', async () => {
   const paths = fc.stringMatching(/^(\/\w[\w.@+-]{0,8}){1,4}$/);
   const property = fc.property(fc.constantFrom(...forms), paths, fc.constantFrom('#', ' %% '), (form, path, mark) => {
     const text = form.replace('PATH', path);
@@ -25,7 +25,7 @@ it('finds a file in every format, unless the backup has it or the line is a comm
       others: [path],
     });
   });
-  fc.assert(property, seeded(300));
+  await fc.assert(property, seeded(300));
 });
 
 it.each([

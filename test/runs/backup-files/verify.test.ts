@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.js';
 import { hashBackupFile } from '../../../src/runs/backup-files/backup-directory.js';
@@ -68,7 +68,7 @@ it('detects a truncated archive or a wrong bit anywhere', async () => {
   const whole = readFileSync(archive());
   // Skip the ten header bytes: they hold the time and the system, which unpacking ignores.
   const places = fc.noBias(between(10, whole.length - 1));
-  const property = fc.asyncProperty(places, fc.boolean(), between(0, 7), async (at, isCut, bit) => {
+  const property = fc.property(places, fc.boolean(), between(0, 7), async (at, isCut, bit) => {
     const bytes = isCut ? whole.subarray(0, at) : Buffer.from(whole);
     if (!isCut) bytes[at] = (bytes[at] ?? 0) ^ (1 << bit);
     writeFileSync(damaged(), bytes);

@@ -111,7 +111,7 @@ export class Terminal {
   #reflow(columns: number): void {
     const rows: Row[] = [];
     let at = { row: 0, column: 0 };
-    for (let first = 0; first < this.#lines.length; ) {
+    for (let first = 0; first < this.#lines.length;) {
       let end = first;
       while (this.#lines[end]?.wrapped) end++;
       const parts = this.#lines.slice(first, end + 1);

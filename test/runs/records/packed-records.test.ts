@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ManagementApi } from '../../../src/api/management-api.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
@@ -136,8 +136,8 @@ it.each([
   expect(await checkPlanSize(cluster, { details: names } as unknown as Plan)).toHaveLength(expected);
 });
 
-it('any texts survive packing, and a reader of version 1 refuses them', () => {
-  fc.assert(
+it('any texts survive packing, and a reader of version 1 refuses them', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: 'binary' })), (texts) => {
       expect(unpacked(packed({ texts }), 'p')).toEqual({ texts });
       expect(() => checkStored(packed({ texts }), { origin: 'p', fields: {} })).toThrow(NewerRecord);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Clock, systemClock } from '../../../src/async/clock.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
@@ -96,7 +96,7 @@ test('the override waives what cannot be measured, and no measured lag', async (
 });
 
 test('reads any queue name', async () => {
-  const property = fc.asyncProperty(fc.string({ unit: 'binary' }), fc.nat(), async (name, position) => {
+  const property = fc.property(fc.string({ unit: 'binary' }), fc.nat(), async (name, position) => {
     const found = await compareReplicas(nodeSaying([behind(name, position, 'unknown')]));
     expect(found.lagging).toMatchObject([{ vhost: 'shop', name, position, target: undefined }]);
   });

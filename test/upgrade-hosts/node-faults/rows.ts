@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RunKind } from '../../../src/cluster/runs/run-kind.js';
 import { position, seeded } from '../../helpers/properties.js';
 import { type ClusterKind, clusters } from './clusters.js';
@@ -60,6 +60,8 @@ const fixed = [
   'change-quorum let-in partition leader ignore abort',
 ];
 
+const draws = await fc.sample(fc.array(position, { minLength: 5, maxLength: 5 }), seeded(12));
+
 /** The rows that the operations list, the fixed ones, and those of the seed. */
 export function allRows(): readonly Row[] {
   const moments = [...operations].flatMap(([name, operation]) =>
@@ -73,8 +75,9 @@ export function allRows(): readonly Row[] {
     Object.entries(targets).flatMap(([fault, some]) => [some].flat().map((target) => `${start} ${fault} ${target}`)),
   );
   const open = moments.filter(({ targets }) => Object.keys(targets).length === 0);
-  const drawn = fc.sample(fc.infiniteStream(position), seeded(12)).map((numbers) => {
-    const pick = <T>(items: readonly T[]) => items[numbers.next().value % items.length] as T;
+  const drawn = draws.map((draw) => {
+    const numbers = draw.values();
+    const pick = <T>(items: readonly T[]) => items[Number(numbers.next().value) % items.length] as T;
     const { start, operation } = pick(open);
     open.splice(
       open.findIndex((moment) => moment.start === start),
