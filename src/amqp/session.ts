@@ -261,14 +261,15 @@ export class AmqpSession {
   /** Never throws. Returns true if the broker confirmed the close, and so has read every `ack` and `requeue`. */
   async close(): Promise<boolean> {
     const timer = setTimeout(() => this.#relay.destroy(), closeDeadline);
-    // amqplib never settles a close that a lost connection interrupts.
     const attempt = (closing: Promise<void>, lost: Promise<unknown>) =>
       Promise.race([closing.then(() => true), lost.then(() => false)]).catch(() => false);
     const ended = new Promise((resolve) => this.#connection.once('close', resolve));
     this.#requests++;
     this.#relay.hold(false);
     // A blocked connection reads nothing. Otherwise the channel goes first, or the close could overtake its last frames.
-    const isClean = !this.failure && !this.#isBlocked && (await attempt(this.#channel.close(), this.failed));
+    const isClosed = !this.failure && !this.#isBlocked && (await attempt(this.#channel.close(), this.failed));
+    // amqplib also resolves a close that a lost connection interrupts.
+    const isClean = isClosed && !this.failure;
     await attempt(this.#connection.close(), ended);
     clearTimeout(timer);
     this.#relay.destroy();
