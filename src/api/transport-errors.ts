@@ -164,6 +164,12 @@ function tlsProblem(
       hint: 'renew it on the node, and check this machine’s clock',
     };
   }
+  if (message.includes('key too weak')) {
+    return {
+      text: `the certificate of ${where}, or that of its CA, has a key that is too weak`,
+      hint: 'replace that certificate with one that has an RSA key of at least 2048 bits, or an ECDSA key',
+    };
+  }
   if (code === 'CERT_NOT_YET_VALID') {
     return {
       text: `the certificate of ${where} is not valid yet${certificate ? ` (from ${certificate.valid_from})` : ''}`,

@@ -17,6 +17,8 @@ const idleTimeout = 4_000;
 
 const poolOptions: Pool.Options = {
   connections: maxConnections,
+  // If HTTP/2 were possible, the pool would open TLS connections one after another, each with its own timeout.
+  allowH2: false,
   keepAliveTimeout: idleTimeout,
   keepAliveMaxTimeout: idleTimeout,
   keepAliveTimeoutThreshold: 1_000,
@@ -77,7 +79,7 @@ export class Transport {
     const reason = new Error('closed');
     this.#closing.abort(reason);
     await Promise.all([...new Set([this.#pool, this.#bulkPool])].map((pool) => pool.destroy(reason)));
-    // The pool forgets a client that failed to connect, although that client continues to serve queued requests.
+    // A socket can outlive its client in the pool.
     for (const socket of this.#sockets) socket.destroy(reason);
   }
 

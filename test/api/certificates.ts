@@ -22,8 +22,8 @@ export class Authority {
   }
 
   /** A certificate for these names (`DNS:localhost,IP:127.0.0.1`); with days = 0 it expires within a second. */
-  issue(name: string, alternatives: string, days = 2): Issued {
-    this.#openssl(`req -newkey rsa:2048 -nodes -keyout ${name}.key -out ${name}.csr -subj`, `/CN=${name}`);
+  issue(name: string, alternatives: string, days = 2, bits = 2048): Issued {
+    this.#openssl(`req -newkey rsa:${bits} -nodes -keyout ${name}.key -out ${name}.csr -subj`, `/CN=${name}`);
     writeFileSync(this.file(`${name}.ext`), alternatives === '' ? '' : `subjectAltName=${alternatives}\n`);
     this.#openssl(
       `x509 -req -in ${name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial -days ${days} -extfile ${name}.ext -out ${name}.pem`,

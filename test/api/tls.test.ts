@@ -109,6 +109,22 @@ describeUnless(lacks('openssl'), 'TLS', () => {
     expect(error.message).toMatch(/has expired \(valid until .* GMT\)/);
   });
 
+  test('a certificate with a weak key', async () => {
+    const weak = { ...authority.issue('weak', 'DNS:localhost', 2, 1024), ciphers: 'DEFAULT@SECLEVEL=0' };
+    const { port } = await serveSecurely(weak, (_request, response) => json(response, {}));
+    const error = await failure(ask({ url: `https://localhost:${port}`, ca: authority.ca }));
+    expect(error).toMatchObject({ why: 'tls', reached: false, hint: expect.stringContaining('2048 bits') });
+  });
+
+  test('parallel requests do not wait for each other’s handshake', async () => {
+    const silent = await serveRaw((socket) => socket.resume());
+    const management = api({ url: `https://localhost:${silent.port}`, connectDeadline: 60_000 });
+    const asked = Promise.allSettled([1, 2, 3].map(() => management.request('GET', path`overview`)));
+    await expect.poll(() => silent.sockets.size, { timeout: 10_000 }).toBe(3);
+    await management.close();
+    await asked;
+  });
+
   test('refuses a server below the minimum TLS version', async () => {
     const old = await serveSecurely({ ...good, maxVersion: 'TLSv1.2' }, (_request, response) => json(response, {}));
     const settings = { url: `https://localhost:${old.port}`, ca: authority.ca };
