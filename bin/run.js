@@ -10,7 +10,7 @@ if (Number.parseInt(versions.node, 10) < 26) {
     `Error: rabbitctl needs Node.js 26 or later, but ${process.execPath} is version ${versions.node}.\n` +
       "Install Node.js 26, or use rabbitctl's executable or Debian package, which need no Node.js.\n",
   );
-  process.exit(78);
+  process.exit(process.argv.includes('--nagios') ? 3 : 78);
 }
 const cache = env.NODE_DISABLE_COMPILE_CACHE ? undefined : require('./compile-cache.js').cacheDirectory(env);
 require('./chunks.js').loadProgram(cache).run();

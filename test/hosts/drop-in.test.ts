@@ -56,13 +56,17 @@ withLab('trixie', 'in place of the node tools', (lab) => {
       ({ first, second } = taken);
     });
     afterAll(() => first.run(['rm', '-rf', '/opt/drop-in', '/etc/rabbitmq/rabbitmq-env.conf']));
-    const typed = (line: string) => first.run(['sh', '-c', `PATH=/opt/drop-in/bin:$PATH; ${line}`]);
+    const typed = (line: string) =>
+      first.run(['sh', '-c', `PATH=/opt/drop-in/bin:$PATH; export LD_LIBRARY_PATH=/opt/drop-in/lib; ${line}`]);
 
     test('reaches another member through the cookie', async () => {
       const root = fileURLToPath(new URL('../..', import.meta.url));
       const place = '/opt/drop-in/rabbitctl';
       await pipeTo(first, `tar -C '${root}' -c bin dist package.json`, `mkdir -p ${place}; tar -x -C ${place}`);
       await pipeTo(first, `cat '${process.execPath}'`, 'install -D /dev/stdin /opt/drop-in/bin/node');
+      // The hosts lack this library, which Node.js needs.
+      const [atomic] = /\/\S+\/libatomic\.so\.1/.exec(await run(['ldd', process.execPath])) ?? [];
+      if (atomic) await pipeTo(first, `cat '${atomic}'`, 'install -D /dev/stdin /opt/drop-in/lib/libatomic.so.1');
       await sh(first, `ln -s ${place}/bin/run.js /opt/drop-in/bin/rabbitctl`);
       outputOf('install-links', await typed('rabbitctl install-links /opt/drop-in/bin'));
       await toolSays(first, 'delete_user', 'guest');
