@@ -159,7 +159,14 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'fwb' }, 'move-vhost takes the fra
           );
         }
       }
-      expect(left).toEqual([]);
+      const arrived = new Set(entries.filter(({ event }) => event === 'got').map(({ id }) => id));
+      const missing = entries.filter(
+        ({ t, flow, event, id }) =>
+          event === 'confirmed' && t < end && !arrived.has(id) && left.some(({ name }) => name === flow),
+      );
+      // The times show whether a move was under way.
+      const moments = [...missing, ...entries.filter(({ event }) => event === 'switch')];
+      expect(left, moments.map(({ t, flow, event }) => `${t} ${flow} ${event}`).join('\n')).toEqual([]);
     });
   });
 });

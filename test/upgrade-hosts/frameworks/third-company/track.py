@@ -21,12 +21,16 @@ async def main(role):
                     async with message.process(): note('aiopika.gps', 'got', message.body.decode())
                 await queue.consume(got)
         await asyncio.Future()
+    routed = set()
     while True:
         for flow, key in ('aiopika.gps', 'gps.van.7'), ('acm.federation', 'gps.audit.7'):
             await asyncio.sleep(1)
             try:
                 id = uuid.uuid4().hex
-                await events.publish(aio_pika.Message(id.encode(), delivery_mode=2), key, timeout=10)
-                note(flow, 'confirmed', id)
+                answer = await events.publish(aio_pika.Message(id.encode(), delivery_mode=2), key, timeout=10)
+                # A returned message raises nothing. Until the worker has first bound its queue, that is no loss.
+                if not hasattr(answer, 'delivery'): routed.add(flow)
+                if flow in routed: note(flow, 'confirmed', id)
+                else: note(flow, 'error', 'unroutable')
             except Exception as error: note(flow, 'error', repr(error))
 asyncio.run(main(sys.argv[1]))
