@@ -5,7 +5,7 @@ import { makeOnce } from './cache.js';
 import { run, tryRun } from './child-process.js';
 import { calm } from './erlang-options.js';
 import { labRoot } from './places.js';
-import { debianRelease, isRepacked, repackedPackages, repackRecipe, repackUnavailable } from './repacked.js';
+import { debianRelease, isRepacked, repackedPackages, repackUnavailable, suiteRecipe } from './repacked.js';
 import { type Report, stopwatch } from './report.js';
 
 /** The packages of every host. */
@@ -45,7 +45,7 @@ export class SuiteUnavailable extends Error {}
 export async function baseSystem(suite: string, report: Report): Promise<BaseSystem> {
   const reason = repackUnavailable(suite);
   if (reason) throw new SuiteUnavailable(`no hosts with RabbitMQ ${suite}: this machine ${reason}`);
-  const directory = join(labRoot, 'base', `${suite}-${recipe}${isRepacked(suite) ? repackRecipe : ''}`);
+  const directory = join(labRoot, 'base', `${suite}-${recipe}${suiteRecipe(suite)}`);
   await makeOnce(directory, async (root) => {
     const seconds = stopwatch();
     report(`${suite}: making a base system`);

@@ -16,7 +16,7 @@ import { type Report, reportToStderr, stopwatch } from './report.js';
 import { endWithThisProcess } from './watcher.js';
 
 export interface LabOptions {
-  /** A Debian release (bullseye, bookworm, trixie, forky) or a repacked series (3.12, 3.13, 4.1, 4.2). */
+  /** A Debian release (bullseye, bookworm, trixie, forky) or a suite of repacked.ts (3.12, 3.13, 4.1, 4.2, 4.4.2). */
   readonly suite: string;
   /** The number of hosts; 3 by default. */
   readonly hosts?: number;

@@ -18,7 +18,8 @@ const usage = `npm run lab -- COMMAND
 
   up SUITE [N] [--prefix P] [--tls] [--different-cookies] [--bare]
                       starts N hosts (3) of bullseye, bookworm, trixie or forky,
-                      or with RabbitMQ 3.12, 3.13, 4.1 or 4.2, which need micromamba
+                      or with RabbitMQ 3.12, 3.13, 4.1 or 4.2, which need micromamba,
+                      or with a version of RABBITCTL_GENERIC_UNIX, such as 4.4.2
   down [P | --all]    ends the hosts of one lab
   prepare             builds the base systems and packages that the tests of CI need
   status              the labs that are up

@@ -1,10 +1,12 @@
 import { runsTier } from '../runner/tiers.js';
+import { givenSuites } from './repacked.js';
 
 /**
  * The shared labs that test files need, in the form of RABBITCTL_LABS. Labs start before any test file is loaded, so
  * this reads the files' source text: `describeRows` needs every suite, and `withLab` the suites that the file names.
  */
 export function neededLabs(sources: readonly string[]): string {
+  const chosen = process.env.RABBITCTL_SUITE ?? '';
   // One lab of trixie for each worker. For the other suites, a file waits until a lab is free.
   const available = {
     trixie: ['3:t', '3:tx', '3:ty'],
@@ -12,6 +14,7 @@ export function neededLabs(sources: readonly string[]): string {
     bullseye: ['1:l'],
     forky: ['1:f'],
     ...(runsTier('all') && { '3.12': ['1:ca'], '3.13': ['3:cb'], '4.1': ['1:cc'], '4.2': ['3:cd'] }),
+    ...(givenSuites.includes(chosen) && { [chosen]: ['3:n', '3:nx', '3:ny'] }),
   };
   return Object.entries(available)
     .flatMap(([suite, labs]) => {

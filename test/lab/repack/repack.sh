@@ -1,11 +1,12 @@
 #!/bin/bash
-# Repacks a build of conda-forge as Debian packages with the names, paths and ownership of Team RabbitMQ's packages.
+# Repacks a build of conda-forge, or a generic-unix DIRECTORY, as Debian packages with the names, paths and ownership of
+# Team RabbitMQ's packages.
 #   repack.sh OUTDIR erlang VERSION
-#   repack.sh OUTDIR rabbitmq-server VERSION OLDEST LIMIT    accepts Erlang from release OLDEST to below LIMIT
+#   repack.sh OUTDIR rabbitmq-server VERSION OLDEST LIMIT [DIRECTORY]    accepts Erlang from release OLDEST to below LIMIT
 # The hosts need Debian 12 or later, because Erlang uses their OpenSSL 3.
 set -euo pipefail
 umask 022
-out=$1 program=$2 version=$3
+out=$1 program=$2 version=$3 given=${6:-}
 here=$(dirname "$0")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -22,7 +23,7 @@ Architecture: $3
 Depends: $4
 Installed-Size: $(du -sk "$work/$1" | cut -f1)
 Maintainer: rabbitctl lab <lab@example.org>
-Description: $1 from conda-forge, for tests only
+Description: $1 repacked, for tests only
 END
   chmod -R go-w "$work/$1"
   dpkg-deb --root-owner-group -Znone -b "$work/$1" "$out/${1}_${2#*:}_$3.deb" >/dev/null
@@ -55,7 +56,7 @@ pack_rabbitmq() {
   local home=$root/usr/lib/rabbitmq/lib/rabbitmq_server-$version
   for name in base "${applications[@]/_/-}"; do depends+=", erlang-$name (>= 1:$1.0), erlang-$name (<< 1:$2.0)"; done
   mkdir -p "$home" "$root"/{usr/lib/rabbitmq/bin,etc/rabbitmq,var/lib/rabbitmq/mnesia,var/log/rabbitmq}
-  cp -a "$conda"/lib/rabbitmq/{escript,plugins,sbin} "$home"
+  cp -a "${given:-$conda/lib/rabbitmq}"/{escript,plugins,sbin} "$home"
   # The tools are copies of one large file.
   for name in "$home"/escript/rabbitmq-*; do
     if cmp -s "$name" "$home/escript/rabbitmqctl"; then ln -f "$home/escript/rabbitmqctl" "$name"; fi
@@ -71,5 +72,5 @@ pack_rabbitmq() {
   pack rabbitmq-server "$version-1" all "$depends"
 }
 
-micromamba create -q -y -p "$conda" --no-deps --override-channels -c conda-forge "$program==$version" >&2
+[ -n "$given" ] || micromamba create -q -y -p "$conda" --no-deps --override-channels -c conda-forge "$program==$version" >&2
 if [ "$program" = erlang ]; then pack_erlang; else pack_rabbitmq "$4" "$5"; fi
