@@ -17,6 +17,17 @@ export function exportDefinitions(
   return api.stream('GET', definitionsPath(vhost), options);
 }
 
+/** Returns one list of the export, and reads no further. 4.4 sends the queues and bindings last, and only while read. */
+export async function readExportedList(api: ManagementApi, kind: ObjectKind): Promise<readonly Fields[] | undefined> {
+  let found: readonly Fields[] | undefined;
+  const keep = (items: readonly Fields[]) => {
+    found = items;
+    return [];
+  };
+  for await (const _ of rewriteList(exportDefinitions(api), kind, keep)) if (found !== undefined) break;
+  return found;
+}
+
 /**
  * Creates the defined objects and overwrites those with the same name; others are untouched. The server stops at the
  * first object it rejects. Each call of `chunks` returns a fresh JSON stream. Needs the tag administrator. Throws

@@ -1,4 +1,6 @@
 import { DataError, NotFound, NotOverHttp } from '../errors.js';
+import { readExportedList } from './definitions.js';
+import { type Given, given } from './given.js';
 import { type ManagementApi, path } from './management-api.js';
 import { expectList, expectObject } from './shapes.js';
 
@@ -6,7 +8,9 @@ export interface User {
   readonly name?: string;
   /** A list; on 3.8 one string with commas. `tagsOf` reads both. */
   readonly tags?: readonly string[] | string;
+  /** From 4.4, only `withPasswords` has it. */
   readonly password_hash?: string;
+  readonly has_password?: boolean;
   readonly hashing_algorithm?: string;
   readonly limits?: Readonly<Record<string, unknown>> | readonly unknown[];
 }
@@ -27,7 +31,7 @@ export async function getUser(api: ManagementApi, name: string): Promise<User> {
   return expectObject(api, await api.request('GET', path`users/${name}`));
 }
 
-/** Creates or replaces a user. To keep an existing password, send the hash from `getUser`. */
+/** Creates or replaces a user. To keep an existing password, send `existingPasswordFields`. */
 export async function putUser(api: ManagementApi, name: string, definition: UserDefinition): Promise<void> {
   await api.request('PUT', path`users/${name}`, { body: definition });
 }
@@ -37,9 +41,35 @@ export async function deleteUser(api: ManagementApi, name: string): Promise<void
   await api.request('DELETE', path`users/${name}`);
 }
 
-/** Returns the PUT fields that preserve the password. */
-export function existingPasswordFields({ password_hash = '', hashing_algorithm }: User) {
-  return { password_hash, ...(hashing_algorithm === undefined ? {} : { hashing_algorithm }) };
+/**
+ * Adds the password hashes that the server has left out, from the definitions, and drops users who were deleted
+ * meanwhile. Throws NotOverHttp if the definitions lack a hash too.
+ */
+export async function withPasswords(api: ManagementApi, users: readonly User[]): Promise<readonly User[]> {
+  const known = users.map((user) => (user.has_password === false ? { ...user, password_hash: '' } : user));
+  if (known.every(({ password_hash }) => password_hash !== undefined)) return known;
+  const exported = new Map((await readExportedList(api, 'users'))?.map((user: User) => [user.name, user]));
+  return known.flatMap((user) => {
+    if (user.password_hash !== undefined) return user;
+    const found = exported.get(user.name);
+    if (found === undefined && exported.size > 0) return [];
+    // An empty hash for a user who has a password was hidden.
+    const isShown = found?.password_hash || (found && user.has_password === undefined);
+    return { ...user, ...existingPasswordFields(isShown ? found : user) };
+  });
+}
+
+/** Like `withPasswords` for one user. Throws NotFound. */
+export async function withPassword(api: ManagementApi, user: User): Promise<User> {
+  const [found] = await withPasswords(api, [user]);
+  if (found === undefined) throw new NotFound(`user ${user.name} was deleted meanwhile`);
+  return found;
+}
+
+/** Returns the PUT fields that preserve the password of a user from `withPasswords`. Throws NotOverHttp. */
+export function existingPasswordFields(user: User) {
+  const { password_hash, hashing_algorithm } = given('password of the user', user);
+  return { password_hash, hashing_algorithm };
 }
 
 export function tagsOf(user: User): readonly string[] {
@@ -54,12 +84,12 @@ export function tagsOf(user: User): readonly string[] {
 export async function changeUser(
   api: ManagementApi,
   name: string,
-  change: (user: User) => UserDefinition,
+  change: (user: Given<'user', User>) => UserDefinition | Promise<UserDefinition>,
   missing: (cause: NotFound) => Error,
 ): Promise<void> {
   try {
-    const user = await getUser(api, name);
-    const { tags, ...changed } = change(user);
+    const user = given('user', await getUser(api, name));
+    const { tags, ...changed } = await change(user);
     const list = typeof tags === 'string' ? tags.split(',') : tags;
     if (list.some((tag) => /,|^\s|\s$|[^\x00-\x7f]/.test(tag))) {
       throw new NotOverHttp('HTTP would alter tags that have commas, surrounding spaces or non-ASCII characters');

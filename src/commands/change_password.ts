@@ -1,5 +1,5 @@
 import { noSuchUser } from '../api/refusals.js';
-import { changeUser, explainRejectedPassword, type User } from '../api/users.js';
+import { changeUser, explainRejectedPassword } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, secret, text } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
@@ -28,8 +28,13 @@ export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
   async run(): Promise<Result> {
     const { cluster, args, readSecret } = this.context;
     const password = args.newpassword ?? (await readSecret('Password: ', 70));
-    const changed = ({ tags = '' }: User) => ({ password, tags });
-    await explainRejectedPassword(changeUser(cluster.api, args.username, changed, noSuchUser(args.username)));
+    const change = changeUser(
+      cluster.api,
+      args.username,
+      ({ tags }) => ({ password, tags }),
+      noSuchUser(args.username),
+    );
+    await explainRejectedPassword(change);
     return nothing;
   }
 }

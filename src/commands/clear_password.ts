@@ -1,5 +1,5 @@
 import { noSuchUser } from '../api/refusals.js';
-import { changeUser, type User } from '../api/users.js';
+import { changeUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
@@ -24,8 +24,8 @@ export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   }
 
   async run(): Promise<Result> {
-    const changed = ({ tags = '' }: User) => ({ password_hash: '', tags });
-    await changeUser(this.cluster.api, this.args.username, changed, noSuchUser(this.args.username, 69));
+    const { username } = this.args;
+    await changeUser(this.cluster.api, username, ({ tags }) => ({ password_hash: '', tags }), noSuchUser(username, 69));
     return nothing;
   }
 }

@@ -1,5 +1,5 @@
 import { noSuchUser } from '../api/refusals.js';
-import { changeUser, existingPasswordFields } from '../api/users.js';
+import { changeUser, existingPasswordFields, withPassword } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, words } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
@@ -35,7 +35,7 @@ export default class SetUserTags extends BaseCommand<typeof SetUserTags> {
     await changeUser(
       this.cluster.api,
       username,
-      (user) => ({ ...existingPasswordFields(user), tags }),
+      async (user) => ({ ...existingPasswordFields(await withPassword(this.cluster.api, user)), tags }),
       noSuchUser(username),
     );
     return nothing;

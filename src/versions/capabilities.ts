@@ -190,6 +190,9 @@ export const features = {
   direct_uris_only_for_administrators: { since: ['4.3.8', '4.4.1'] },
   shovels_drop_oversized_messages: { since: '4.4.1' },
 
+  // Users and permissions. Source: rabbit_password and rabbit_auth_backend_internal.
+  pbkdf2_passwords: { since: '4.4.0' },
+
   // Clients and messages. Source: the release notes.
   // AMQP 1.0 is part of the broker: it has new addresses, and a reader of AMQP 0-9-1 loses some of its properties.
   native_amqp10: { since: '4.0.0' },

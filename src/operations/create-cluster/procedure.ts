@@ -3,7 +3,7 @@ import { parseJson, printJson } from '../../api/json.js';
 import type { RequestOptions } from '../../api/management-api.js';
 import { getFullOverview, putClusterName } from '../../api/overview.js';
 import { isFound } from '../../api/refusals.js';
-import { getCurrentUser, getUser } from '../../api/users.js';
+import { getCurrentUser, getUser, withPassword } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
 import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
 import { uncheckedBlocker, type Verdict, warning } from '../../checks/preflight/verdict.js';
@@ -101,7 +101,7 @@ async function checkLockout(
   try {
     const { name = '' } = awaitsInstall ? { name: await nodes[0]?.login?.username() } : await getCurrentUser(api);
     // A user that the run creates gets a new salt, so no file has its hash.
-    const hash = awaitsInstall ? 'unknown' : (await getUser(api, name)).password_hash;
+    const hash = awaitsInstall ? 'unknown' : (await withPassword(api, await getUser(api, name))).password_hash;
     if (!(await changesPassword(await readDefinitions(definitions), name, hash, nodes[0]?.login))) return [];
     const problem = `${definitions} changes the password of the logged-in user ${name}`;
     const advice = 'remove the user from the file, or log in as another administrator';

@@ -1,10 +1,11 @@
 import { LoginRefused } from '../../api/errors.js';
+import { given } from '../../api/given.js';
 import { JsonFloat, parseJson, printJson } from '../../api/json.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
 import { listUserPermissions, putPermission } from '../../api/permissions.js';
 import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
-import { existingPasswordFields, getUser, putUser, tagsOf } from '../../api/users.js';
+import { existingPasswordFields, getUser, putUser, tagsOf, withPassword } from '../../api/users.js';
 import type { Node } from '../../cluster/cluster.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
 import { readSecretFile } from '../../config/secrets.js';
@@ -43,10 +44,11 @@ export async function ensureAdministrator(
   password: () => Promise<string>,
 ): Promise<void> {
   if (await isFound(getUser(api, name))) {
-    const user = await getUser(api, name);
+    const user = given('user', await getUser(api, name));
     const tags = tagsOf(user);
     if (!tags.includes('administrator')) {
-      await putUser(api, name, { ...existingPasswordFields(user), tags: [...tags, 'administrator'].join(',') });
+      const kept = existingPasswordFields(await withPassword(api, user));
+      await putUser(api, name, { ...kept, tags: [...tags, 'administrator'].join(',') });
     }
     await grantDefaultVhost(api, name);
     return;

@@ -127,10 +127,12 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
       ),
       exchanges: exchanges.filter((one) => differs('exchanges', one, there.exchanges.get(one.name))),
     },
-    /** The target's users that have the name of a wanted one, and another password hash. */
+    /** The target's users that have the name of a wanted one, and not the same password hash. */
     namesakes: users.flatMap(({ name, password_hash }) => {
       const other = there.users.get(name);
-      return other !== undefined && other.password_hash !== password_hash ? [other] : [];
+      return other !== undefined && (password_hash === undefined || other.password_hash !== password_hash)
+        ? [other]
+        : [];
     }),
     policiesAfter: { policies: [...own.after.values()], operatorPolicies: [...operators.after.values()] },
   };

@@ -161,6 +161,14 @@ function users({ options: { vhost, from, to }, source, target, comparison }: Jud
       ),
     ),
     ...about(
+      'blocker',
+      hasFeature(target.version, 'pbkdf2_passwords')
+        ? []
+        : missing.users.filter((user) => user.password_hash && user.hashing_algorithm?.includes('_pbkdf2_')),
+      `RabbitMQ ${target.version} cannot check passwords that are hashed with PBKDF2, so these users could not log in on ${to}`,
+      `Create each user there with its password, and then move with --allow-other-users: ${commandInCluster(to, 'add_user', ['USER'])}`,
+    ),
+    ...about(
       'warning',
       namesakes.filter(isAdministrator),
       `these administrators of ${to} keep their own passwords, which may differ`,

@@ -11,7 +11,7 @@ import {
 } from '../../api/permissions.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import { type Binding, type Exchange, exchangeItems, listBindings } from '../../api/topology.js';
-import { listUsers, type User } from '../../api/users.js';
+import { listUsers, type User, withPasswords } from '../../api/users.js';
 import { listVhosts, type Vhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -26,7 +26,7 @@ export interface Definitions extends VhostPolicies {
   /** Undefined if the cluster lacks it. */
   readonly vhost: Vhost | undefined;
   readonly limits: LimitValues;
-  /** Those of the whole cluster. */
+  /** Those of the whole cluster. They may lack their password hashes, unless these were asked for. */
   readonly users: readonly User[];
   readonly userLimits: ReadonlyMap<string | undefined, LimitValues | null | undefined>;
   readonly permissions: readonly Permission[];
@@ -59,13 +59,17 @@ export function withRecord(read: Definitions, record: MoveRecord | undefined, pe
   return { ...read, limits, isClosed: true, ...back };
 }
 
-/** Throws API errors. */
-export async function readDefinitions(cluster: Cluster, name: string, withSizes = false): Promise<Definitions> {
+/** Throws API errors. `withHashes` can cost a part of an export. */
+export async function readDefinitions(
+  cluster: Cluster,
+  name: string,
+  { withSizes = false, withHashes = false } = {},
+): Promise<Definitions> {
   const { api } = cluster;
   const { rabbitmq: version } = await cluster.version();
   const [vhosts, users, userLimits, isHosted, everywhere] = await Promise.all([
     listVhosts(api),
-    listUsers(api),
+    listUsers(api).then((all) => (withHashes ? withPasswords(api, all) : all)),
     hasFeature(version, 'user_limits') ? listUserLimits(api) : [],
     hasReadOnlyOperatorPolicies(api),
     listAllPermissions(api),

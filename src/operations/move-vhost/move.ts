@@ -154,15 +154,15 @@ export class Move {
     await borrowPermissions(target, target.vhost);
   }
 
-  #read(): Promise<[Definitions, Definitions]> {
+  #read({ withHashes = false } = {}): Promise<[Definitions, Definitions]> {
     const read = async ({ cluster, vhost, record }: Side) =>
-      withRecord(await readDefinitions(cluster, vhost), record, record.peers);
+      withRecord(await readDefinitions(cluster, vhost, { withHashes }), record, record.peers);
     return Promise.all([read(this.source), read(this.target)]);
   }
 
   /** Applications may have declared more since the plan, so this judges again. Returns the definitions of the source. */
   async #copy(areClientsOut = false): Promise<Definitions> {
-    const [source, target] = await this.#read();
+    const [source, target] = await this.#read({ withHashes: true });
     const options = this.#options;
     const comparison = compareDefinitions(source, target, this.#broker, areClientsOut);
     const judged = { options, source, target, comparison };

@@ -109,7 +109,10 @@ export async function planMove(
 
 async function surveySide(cluster: Cluster, name: string, vhost: string) {
   const { api } = cluster;
-  const [nodes, definitions] = await Promise.all([listNodes(api), readDefinitions(cluster, vhost, true)]);
+  const [nodes, definitions] = await Promise.all([
+    listNodes(api),
+    readDefinitions(cluster, vhost, { withSizes: true, withHashes: true }),
+  ]);
   const asked = performance.now();
   const id = await getGlobalParameter(api, 'internal_cluster_id');
   const roundTrip = (performance.now() - asked) / 1000;

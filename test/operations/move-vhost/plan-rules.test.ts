@@ -176,3 +176,23 @@ test('finds the host of each URI that names the virtual host', async () => {
   });
   await fc.assert(property, seeded(300));
 });
+
+const userBlockers = (user: object, target: object) =>
+  definitionVerdicts(
+    judged(side({ users: [{ name: 'app', ...user }], permissions: [{ user: 'app' }] }), side(target)),
+  ).filter(({ check, level }) => check === 'users' && level === 'blocker');
+
+test.each([
+  ['one', 'one', 0],
+  ['one', 'two', 1],
+  [undefined, undefined, 1],
+])('a user with the hash %s and a namesake with %s give %i blockers', (ours, theirs, count) => {
+  const users = [{ name: 'app', password_hash: theirs }];
+  expect(userBlockers({ password_hash: ours }, { users })).toHaveLength(count);
+});
+
+test('a password that the target cannot check blocks the move', () => {
+  const user = { password_hash: 'one', hashing_algorithm: 'rabbit_password_hashing_pbkdf2_sha256' };
+  expect(userBlockers(user, { version: '4.2.5' })).toMatchObject([{ problem: expect.stringContaining('PBKDF2') }]);
+  expect(userBlockers(user, { version: '4.4.2' })).toEqual([]);
+});

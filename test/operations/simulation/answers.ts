@@ -286,7 +286,11 @@ function user(
     return { status: 201 };
   }
   if (known === undefined) return notFound;
-  return ok(more === 'permissions' ? [{ user: name, vhost: '/' }] : { name, tags: known.tags, password_hash: 'hash' });
+  return ok(
+    more === 'permissions'
+      ? [{ user: name, vhost: '/' }]
+      : { name, tags: known.tags, password_hash: 'hash', hashing_algorithm: 'sha256' },
+  );
 }
 
 function importAll(world: World, body: Readonly<Record<string, unknown>>): Answer {
