@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { chosenSuites } from '../lab/needed-labs.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../runner/tiers.js';
 import { reads, wholeCluster, writes } from './tagged-commands.js';
@@ -7,7 +8,7 @@ import { wrongAnswers } from './wrong-answers.js';
 
 // Each user gets the result, or an error that names the required tag. One test per version lists all wrong answers.
 // `npm run test:parity` tests the other versions, as it does for most rows of the parity table.
-const suites = runsTier('all') ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie'];
+const suites = chosenSuites() ?? (runsTier('all') ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie']);
 for (const suite of suites) {
   withLab(suite, 'every command over HTTP as a user with each tag', (lab) => {
     let host: TaggedHost;

@@ -1,10 +1,10 @@
 import { expect } from 'vitest';
-import { compareVersions, seriesOf } from '../../src/versions/capabilities.js';
+import { compareVersions, isInRange } from '../../src/versions/capabilities.js';
 import type { Outcome } from './bench.js';
 import { comparable, withoutEscapes } from './compare.js';
 import { type Difference, differences } from './differences.js';
 import { differsByJoinedLists } from './joined-lists.js';
-import { commandOf, type RecordedRow } from './recorded.js';
+import { commandOf, type RecordedRow, recordedVersions } from './recorded.js';
 import type { Row } from './row.js';
 
 export interface Shown {
@@ -110,12 +110,12 @@ function needsLogin({ argv }: Row, stderr: string): boolean {
 
 function differenceOf(row: Row, version: string, { tool, ours }: Outcome): Difference | undefined {
   const onlyToolCrashes = tool.answer.code === 70 && ours.answer.code !== 70;
-  // Another patch of a listed version may have mended the difference.
   const differs = tool.printed !== ours.printed || tool.effect !== ours.effect;
-  const applies = (listed: string) => listed === version || (differs && seriesOf(listed) === seriesOf(version));
+  // A version without a recording may have mended the difference.
+  if (!differs && !recordedVersions().includes(version)) return undefined;
   return differences.find(
     ({ rows, versions, crashesOn, explains }) =>
-      versions.some(applies) &&
+      isInRange(version, versions) &&
       (rows.some((argv) => String(argv) === String(row.argv)) ||
         explains?.(tool.printed, ours.printed) ||
         (onlyToolCrashes && crashesOn !== undefined && String(row.argv).includes(String(crashesOn)))),

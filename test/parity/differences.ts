@@ -1,3 +1,4 @@
+import type { FeatureRange } from '../../src/versions/capabilities.js';
 import { importPlace } from './import-files.js';
 import { differsByJoinedLists } from './joined-lists.js';
 import { foreignFormatterRows } from './rows/shapes.js';
@@ -10,7 +11,8 @@ export interface Difference {
   readonly crashesOn?: readonly string[];
   /** Also covers every row whose compared outputs differ in exactly this way. */
   readonly explains?: (tool: string, ours: string) => boolean;
-  readonly versions: readonly string[];
+  /** A recorded version in this range must differ. Any other version in it may have mended the difference. */
+  readonly versions: FeatureRange;
   readonly tool: string;
   readonly ours: string;
   readonly reason: string;
@@ -22,8 +24,7 @@ export interface Difference {
   readonly onlyEffect?: true;
 }
 
-const all = ['3.8.9', '3.10.8', '3.12.13', '3.13.7', '4.0.5', '4.1.3', '4.2.5', '4.3.6'];
-const since = (version: string) => all.slice(all.indexOf(version));
+const all: FeatureRange = {};
 
 /** At most 20 entries. A listed row fails if it does not differ, which keeps the list current. */
 export const differences: readonly Difference[] = [
@@ -55,7 +56,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['add_vhost', 'new', '--default-queue-type', 'nonsense']],
-    versions: all.filter((version) => version !== '4.3.6'),
+    versions: { until: ['4.2.8', '4.3.2'] },
     tool: '3.8.9: no such option, exit 64; 3.10.8: banner, "invalid_queue_type", exit 69; 4.0.5: {:error, :invalid_queue_type, "nonsense"} on stdout, exit 0',
     ours: 'exit 65 like 4.3.6, without a request to the broker',
     oursCode: 65,
@@ -89,7 +90,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['list_queues', 'name', 'state', 'type', '--offline']],
-    versions: since('3.10.8'),
+    versions: { since: '3.10.0' },
     tool: 'the type of a classic queue that is down is rabbit_classic_queue, and its leader and members are empty',
     ours: 'classic, and the node that it is on',
     oursCode: 0,
@@ -100,7 +101,7 @@ export const differences: readonly Difference[] = [
       ['close_all_connections', '--limit', '-3', 'go'],
       ['check_port_listener', '-5'],
     ],
-    versions: ['4.0.5'],
+    versions: { since: '4.0.0', until: '4.1.0' },
     tool: 'exit 70 and a stack trace of the tool',
     ours: 'exit 65 and a message that names the invalid number',
     oursCode: 65,
@@ -108,7 +109,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['hash_password', 's3cret']],
-    versions: ['4.0.5'],
+    versions: { since: '4.0.0', until: '4.1.0' },
     tool: 'Will hash password s3cret, before the hash',
     ours: 'Will hash provided password',
     oursCode: 0,
@@ -131,7 +132,7 @@ export const differences: readonly Difference[] = [
     rows: ['json', 'erlang'].map((formatter) => [
       ...['list_stream_tracking', 'events é', '--writer', '--formatter', formatter],
     ]),
-    versions: since('3.13.7'),
+    versions: { since: '3.13.0' },
     tool: 'no output if the stream has no tracking data',
     ours: 'an empty list',
     oursCode: 0,
@@ -148,7 +149,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['import_definitions', `${importPlace}/whole.bin`, '--format', 'erlang']],
-    versions: since('4.2.5'),
+    versions: { since: '4.2.0' },
     tool: 'says that the import has begun, and imports nothing: the keys of its own export are atoms, and it expects strings',
     ours: 'imports it, as earlier versions do',
     oursCode: 0,
@@ -157,7 +158,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['export_definitions', '-']],
-    versions: ['3.8.9'],
+    versions: { until: '3.9.0' },
     tool: 'bindings without their arguments: {}',
     ours: 'bindings with their arguments',
     oursCode: 0,
@@ -166,7 +167,7 @@ export const differences: readonly Difference[] = [
   {
     rows: [['log_location', '-a', '--formatter', 'json']],
     explains: differsByJoinedLists,
-    versions: ['4.1.3'],
+    versions: { since: '4.1.0', until: '4.2.0' },
     tool: 'in the JSON of any command, 4.1.2 to 4.1.4 join a list of strings into one string',
     ours: 'a list. If the node tool answers, only -o json restores it',
     oursCode: 0,
@@ -174,7 +175,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['list_deprecated_features', '--used', 'name']],
-    versions: ['3.13.7'],
+    versions: { since: '3.13.0', until: '4.0.0' },
     tool: 'always an empty list, also in 4.x, because it calls a module that does not exist',
     ours: 'the features in use',
     oursCode: 0,
@@ -183,7 +184,7 @@ export const differences: readonly Difference[] = [
   {
     rows: [['shovel_status', '-q']],
     explains: (tool, ours) => tool === 'exit 0\n[]' && ours.includes('"termination_reason"'),
-    versions: ['4.1.3'],
+    versions: { since: '4.1.0', until: '4.2.0' },
     tool: '4.1.0 to 4.1.3 print an empty list with every formatter',
     ours: 'the shovels, if the plugin rabbitmq_shovel_management is enabled',
     oursCode: 0,
@@ -191,7 +192,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['export_definitions', '-']],
-    versions: ['4.2.5'],
+    versions: { since: '4.2.0', until: '4.3.0' },
     tool: 'includes the exchange amq.rabbitmq.log',
     ours: 'omits it, like the HTTP API of that version',
     oursCode: 0,
@@ -199,7 +200,7 @@ export const differences: readonly Difference[] = [
   },
   {
     rows: [['delete_shovel', 'ended']],
-    versions: ['3.13.7'],
+    versions: { since: '3.13.0', until: '4.0.0' },
     tool: 'exit 70 and {:badmatch, false} for a shovel that has terminated; the shovel stays',
     ours: 'deletes it',
     oursCode: 0,

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { compareVersions } from '../../src/versions/capabilities.js';
 import type { Lab } from '../lab/lab.js';
 import type { Outcome, Side } from './bench.js';
 import type { Shown } from './check-outcome.js';
@@ -29,10 +30,32 @@ export interface Recorded {
   readonly rows: Readonly<Record<string, RecordedRow>>;
 }
 
-/** The results of the last `RABBITCTL_PARITY_RECORD=1 npm run test:parity` on a suite. */
+/**
+ * The results of the last `RABBITCTL_PARITY_RECORD=1 npm run test:parity` on a suite. A release that was never
+ * recorded, such as the suite `4.4.3`, gets those of the newest version before it.
+ */
 export function recorded(suite: string): Recorded {
+  const isRelease = /^\d+\.\d+\.\d+$/.test(suite);
+  const earlier = () => recordings().findLast(({ version }) => compareVersions(version, suite) <= 0);
+  return readRecording(suite) ?? (isRelease ? earlier() : undefined) ?? { version: '', rows: {} };
+}
+
+/** Every recording, oldest version first. */
+export const recordings = (): readonly Recorded[] =>
+  readdirSync(new URL('recorded', import.meta.url))
+    .flatMap((file) => readRecording(basename(file, '.json')) ?? [])
+    .toSorted((one, other) => compareVersions(one.version, other.version));
+
+export const recordedVersions = (): readonly string[] => {
+  versions ??= recordings().map(({ version }) => version);
+  return versions;
+};
+
+let versions: readonly string[] | undefined;
+
+function readRecording(suite: string): Recorded | undefined {
   const file = fileOf(suite);
-  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : { version: '', rows: {} };
+  return existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
 }
 
 /**
@@ -77,7 +100,7 @@ export function record(
   isWhole: boolean,
   rows: Readonly<Record<string, RecordedRow>>,
 ): void {
-  const others = Object.entries(recorded(suite).rows).filter(
+  const others = Object.entries(readRecording(suite)?.rows ?? {}).filter(
     ([key]) => !Object.hasOwn(rows, key) && !(isWhole && key.startsWith(`${title}: `)),
   );
   const sorted = [...others, ...Object.entries(rows)].toSorted(([one], [other]) => (one < other ? -1 : 1));

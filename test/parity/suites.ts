@@ -1,5 +1,7 @@
+import { labUnavailable } from '../lab/debian-packages.js';
 import { findLab, type Lab } from '../lab/lab.js';
-import { repackUnavailable } from '../lab/repacked.js';
+import { chosenSuites, prefixOf } from '../lab/needed-labs.js';
+import { givenSuites, isRepacked, repackUnavailable } from '../lab/repacked.js';
 import { reportToStderr } from '../lab/report.js';
 import { startLab } from '../lab/shared-labs.js';
 import { takeLab } from '../lab/take-lab.js';
@@ -31,20 +33,20 @@ export interface OpenLab {
 /** The first suite runs all rows. The others run the rows whose recorded output differs from earlier suites. */
 const usual = ['trixie', 'bookworm', 'bullseye', 'forky'];
 /** Only the sweep compares these. */
-const repacked = ['3.12', '3.13', '4.1', '4.2'];
+const repacked = ['3.12', '3.13', '4.1', '4.2', ...givenSuites];
 
 /**
  * The suites to compare: all, only the first, or those in RABBITCTL_PARITY_SUITES (`bullseye,forky`). `bookworm:b` uses
  * the running lab with prefix b and leaves it up. Starts more hosts if the rows need more than the shared ones.
  */
 export function paritySuites(allVersions: boolean): readonly Suite[] {
-  const chosen = process.env.RABBITCTL_PARITY_SUITES;
+  const chosen = chosenSuites();
   const defaults = allVersions ? [...usual, ...(runsTier('all') ? repacked : [])] : usual.slice(0, 1);
-  return (chosen ? chosen.split(',') : defaults).map((text) => {
+  return (chosen ?? defaults).map((text) => {
     const [name = '', byHand] = text.split(':');
     const prefixes = byHand === undefined ? sharedLabs(name) : [byHand];
     const lab = findLab(prefixes[0] ?? '');
-    const known = recorded(name).version;
+    const known = givenSuites.includes(name) ? name : recorded(name).version;
     const shared = chosen ? 3 : (lab?.hosts.length ?? 0);
     const own = ownHosts(name);
     if (lab === undefined)
@@ -66,11 +68,9 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
 }
 
 /** If the user specified the labs, start no others. */
-const canStart = (): boolean => process.env.RABBITCTL_LABS === undefined && sharedLabs(usual[0] ?? '').length > 0;
+const canStart = (): boolean => process.env.RABBITCTL_LABS === undefined && labUnavailable() === undefined;
 
-/** A prefix has only letters. */
-const ownPrefix = (suite: string): string =>
-  repacked.includes(suite) ? `pa${'abcd'[repacked.indexOf(suite)]}` : suite.slice(0, 3);
+const ownPrefix = (suite: string): string => (isRepacked(suite) ? prefixOf('p', suite) : suite.slice(0, 3));
 
 const ownHosts = (suite: string) => async (hosts: number) => {
   const started = await startLab({ suite, hosts, prefix: ownPrefix(suite) }, (line) => reportToStderr(`  ${line}`));

@@ -1,4 +1,6 @@
+import { isInRange } from '../../src/versions/capabilities.js';
 import { differences } from '../parity/differences.js';
+import { recordedVersions } from '../parity/recorded.js';
 
 /** docs/differences.md: the deliberate differences that the parity tests list or mask. */
 export function differencesText(): string {
@@ -7,7 +9,10 @@ export function differencesText(): string {
       [...argvs, ...(crashesOn === undefined ? [] : [['…', ...crashesOn]])]
         .map((words) => `\`${words.map(quoted).join(' ')}\``)
         .join(', '),
-      ...[versions.join(', '), tool, ours, reason],
+      recordedVersions()
+        .filter((version) => isInRange(version, versions))
+        .join(', '),
+      ...[tool, ours, reason],
     ].map(cell),
   );
   return `${head}

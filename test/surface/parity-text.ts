@@ -1,11 +1,9 @@
-import { type Recorded, type RecordedRow, recorded } from '../parity/recorded.js';
+import { type Recorded, type RecordedRow, recordings } from '../parity/recorded.js';
 import { commands } from './snapshot.js';
-
-const suites = ['bullseye', 'bookworm', '3.12', '3.13', 'trixie', '4.1', '4.2', 'forky'];
 
 /** docs/parity.md: for each command, what the last full run compared and how rabbitctl answered. */
 export function parityText(): string {
-  const runs = suites.map(recorded).filter(({ version }) => version !== '');
+  const runs = recordings();
   const ofTools = commands.filter(({ definition }) => definition.tool !== undefined);
   const rows = ofTools.map(({ name, definition }) =>
     [`\`${name}\``, definition.tool, ...runs.map((run) => cell(rowsOfCommand(run, name)))].join(' | '),

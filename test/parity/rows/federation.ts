@@ -30,7 +30,7 @@ const alone: readonly Step[] = [
 const runningLink = '051fbb4a';
 const ofQueue: readonly Step[] = [
   ...alone.slice(0, 3),
-  put(`queues/${root}/federated`),
+  put(`queues/${root}/federated`, { durable: true }),
   ctl('set_policy', 'federate queues', '^federated$', '{"federation-upstream-set":"all"}', '--apply-to', 'queues'),
   {
     ...{ method: 'GET', path: 'federation-links' },

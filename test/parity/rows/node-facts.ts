@@ -112,7 +112,7 @@ const transient = put(`queues/${root}/transient`, { durable: false });
 const policy = (name: string, priority: number) =>
   put(`policies/${root}/${name}`, { pattern: '^match', definition: { 'max-length': 5 }, priority, 'apply-to': 'all' });
 const matched: readonly Step[] = [
-  put(`queues/${root}/matched`, {}),
+  put(`queues/${root}/matched`, { durable: true }),
   put(`queues/${root}/matched%20raft`, { durable: true, arguments: { 'x-queue-type': 'quorum' } }),
   ...[policy('weak', 0), policy('strong', 7)],
   put(`policies/${root}/raft`, {
