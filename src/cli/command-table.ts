@@ -119,7 +119,7 @@ const sharedCommands: Readonly<Partial<Record<Tool, readonly string[]>>> = {
   list_stream_consumer_groups list_stream_consumers list_stream_group_consumers list_stream_publishers
   list_topic_permissions list_unresponsive_queues list_user_limits list_user_permissions list_user_topic_permissions
   list_users list_vhost_limits list_vhosts list_web_mqtt_connections node_health_check ping quorum_status
-  reclaim_quorum_memory report schema_info shovel_status status stream_status version wait`),
+  reclaim_quorum_memory report schema_info shovel_status sole_connection_status status stream_status version wait`),
   'rabbitmq-queues': words(`
   autocomplete check_if_cluster_has_classic_queue_mirroring_policy check_if_node_is_mirror_sync_critical
   check_if_node_is_quorum_critical list_operator_policies_with_classic_queue_mirroring

@@ -1,11 +1,11 @@
 import { mapMissingRoute } from '../api/refusals.js';
 import { addSuperStream } from '../api/streams.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { integer, option, text, vhost } from '../cli/flags/input.js';
+import { integer, option, parsedOption, parseInteger, text, vhost } from '../cli/flags/input.js';
 import { checkSuperStream } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { DataError, NotOverHttp } from '../errors.js';
+import { DataError, NotOverHttp, UsageError } from '../errors.js';
 import { Atom } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -25,6 +25,7 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     'max-length-bytes': option('maximum size, such as 20gb'),
     'max-age': option('maximum age in ISO 8601, such as P1D'),
     'stream-max-segment-size-bytes': option('maximum segment size, such as 500mb'),
+    'stream-initial-offset': parsedOption('offset of the first message in each partition; since 4.4', parseOffset),
     'leader-locator': option('client-local or balanced'),
     'initial-cluster-size': integer('replicas of each partition', undefined),
     ...ifNotExists('superStream'),
@@ -44,7 +45,10 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
     const { flags, outputFormat } = this.context;
     const { api } = this.cluster;
     const { name } = this.args;
-    if (!hasFeature((await this.version()).rabbitmq, 'super_streams_over_http'))
+    const { rabbitmq } = await this.version();
+    if (flags['stream-initial-offset'] !== undefined && !hasFeature(rabbitmq, 'initial_offset_of_super_stream'))
+      throw new UsageError(`RabbitMQ ${rabbitmq} has no --stream-initial-offset`);
+    if (!hasFeature(rabbitmq, 'super_streams_over_http'))
       throw new NotOverHttp('HTTP cannot create super streams before 4.1.1');
     const keys = flags['binding-keys'] ?? flags['routing-keys'];
     const options = superStreamArguments(flags);
@@ -65,11 +69,19 @@ export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   }
 }
 
+/** Returns digits, because an offset can exceed the precision of a number. */
+function parseOffset(word: string, name: string): string {
+  const largest = 2n ** 62n - 1n;
+  if (parseInteger(word, name) >= 0 && BigInt(word) <= largest) return String(BigInt(word));
+  throw new UsageError(`--${name} takes a number from 0 to ${largest}, not "${word}"`);
+}
+
 /** The options of add_super_stream that become arguments of its streams. */
 export interface StreamOptions {
   readonly 'max-length-bytes'?: string | undefined;
   readonly 'max-age'?: string | undefined;
   readonly 'stream-max-segment-size-bytes'?: string | undefined;
+  readonly 'stream-initial-offset'?: string | undefined;
   readonly 'leader-locator'?: string | undefined;
   readonly 'initial-cluster-size'?: number | undefined;
 }
@@ -84,6 +96,7 @@ export function superStreamArguments(options: StreamOptions): Readonly<Record<st
     'max-length-bytes': parseOption(options['max-length-bytes'], parseBytes),
     'max-age': parseOption(options['max-age'], parseSeconds),
     'stream-max-segment-size-bytes': parseOption(options['stream-max-segment-size-bytes'], parseBytes),
+    'stream-initial-offset': options['stream-initial-offset'],
     'queue-leader-locator': options['leader-locator'],
     'initial-cluster-size': size === undefined ? undefined : String(size),
   };

@@ -8,6 +8,7 @@ import { ifExists } from '../cli/flags/scripts.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.js';
 import { noOutput, nothing, type Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly section = 'plugin';
@@ -40,10 +41,12 @@ export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
     );
     const wasRunning = shovels?.some((shovel) => shovel.name === name && shovel.vhost === flags.vhost);
     const wasDefined = await isFound(deleteParameter(cluster.api, { component: 'shovel', vhost: flags.vhost, name }));
-    if ((wasRunning ?? wasDefined) || (wasDefined && flags['if-exists']))
+    const needsNoStatus = async () =>
+      flags['if-exists'] || hasFeature((await this.version()).rabbitmq, 'deletes_shovel_without_status');
+    if ((wasRunning ?? wasDefined) || (wasDefined && (await needsNoStatus())))
       return outputFormat === 'json' ? noOutput : nothing;
     const node = await cluster.answering();
-    // Like rabbitmqctl: a shovel that was not running is reported as not found, although it has been deleted.
+    // Like rabbitmqctl before 4.3.7: a shovel that was not running is reported as not found, although it has been deleted.
     throw new CheckFailed(
       `Shovel with the given name was not found on the target node '${node.name}' and/or virtual host '${flags.vhost}'.`,
       {

@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, optional, secret, text } from '../cli/flags/input.js';
-import { hashPassword } from '../definitions/password-hash.js';
+import { hashingAlgorithms, hashPassword } from '../definitions/password-hash.js';
 import { DataError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 
@@ -12,7 +12,11 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override args = {
     cleartext_password: secret(optional(text('password; if omitted, read from stdin or a prompt'))),
   };
-  static override flags = { 'hashing-algorithm': option('sha256, sha512 or md5; default sha256') };
+  static override flags = {
+    'hashing-algorithm': option(
+      "sha256, sha512, md5, or pbkdf2_sha256 from RabbitMQ 4.4 on; default sha256; add_user needs that of the node's password_hashing_module",
+    ),
+  };
   static override examples = ['rabbitctl hash_password'];
 
   override validate(): void {
@@ -20,9 +24,9 @@ export default class HashPassword extends BaseCommand<typeof HashPassword> {
     refuseEmpty(this.args.cleartext_password);
   }
 
-  // Unlike rabbitmqctl, never echo a password from the command line.
+  // The banner since 4.3.7. Earlier ones repeat a password from the command line.
   override banner(): Banner {
-    return 'Will hash provided password';
+    return 'Will hash the provided password ...';
   }
 
   // Contacts no node.
@@ -40,7 +44,7 @@ function refuseEmpty(password: string | undefined): void {
 }
 
 function parseAlgorithm(name = 'sha256'): string {
-  const normalized = name.toLowerCase().replace('-', '');
-  if (['sha256', 'sha512', 'md5'].includes(normalized)) return normalized;
-  throw new DataError(`unknown hashing algorithm ${name}`, { hint: 'Use sha256, sha512 or md5.' });
+  const normalized = name.toLowerCase().replace(/^sha-/, 'sha').replace('-', '_');
+  if (hashingAlgorithms.includes(normalized)) return normalized;
+  throw new DataError(`unknown hashing algorithm ${name}`, { hint: `Use one of ${hashingAlgorithms.join(', ')}.` });
 }

@@ -1,7 +1,7 @@
 import { printJson } from '../api/json.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { Atom } from '../format/erlang/term.js';
+import { formerAtoms } from '../cli/support/former-atoms.js';
 import type { Result } from '../format/result.js';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
@@ -17,12 +17,13 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   }
 
   async run(): Promise<Result> {
+    const term = await formerAtoms(this.context);
     return {
       kind: 'rows',
       columns: ['name', 'value'],
       // HTTP returns null for an empty name.
       rows: (await listGlobalParameters(this.cluster.api)).map(({ name, value }) => [
-        new Atom(name ?? ''),
+        term(name ?? ''),
         printJson(value ?? null),
       ]),
       streamed: false,

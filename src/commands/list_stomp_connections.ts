@@ -4,6 +4,7 @@ import { listPluginConnections } from '../cli/support/client-connections.js';
 import { stompColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections> {
   static override readonly section = 'plugin';
@@ -25,7 +26,8 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
 
   async run(): Promise<Result> {
     const { rabbitmq } = await this.version();
-    const columns = this.flags.verbose ? Object.keys(stompColumns) : this.args.columns;
+    const available = Object.entries(stompColumns).filter(([, { since }]) => !since || hasFeature(rabbitmq, since));
+    const columns = this.flags.verbose ? available.map(([name]) => name) : this.args.columns;
     return rowsOverHttp(this.context, stompColumns, columns, (fields) =>
       listPluginConnections(this.context, { plugin: 'rabbitmq_stomp', protocol: 'STOMP' }, rabbitmq, fields),
     );

@@ -1,6 +1,6 @@
 import { listUsers, tagsOf } from '../api/users.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { Atom } from '../format/erlang/term.js';
+import { formerAtoms } from '../cli/support/former-atoms.js';
 import type { Result } from '../format/result.js';
 
 export default class ListUsers extends ListCommand<typeof ListUsers> {
@@ -16,13 +16,11 @@ export default class ListUsers extends ListCommand<typeof ListUsers> {
   }
 
   async run(): Promise<Result> {
+    const term = await formerAtoms(this.context);
     return {
       kind: 'rows',
       columns: ['user', 'tags'],
-      rows: (await listUsers(this.cluster.api)).map((user) => [
-        user.name ?? '',
-        tagsOf(user).map((tag) => new Atom(tag)),
-      ]),
+      rows: (await listUsers(this.cluster.api)).map((user) => [user.name ?? '', tagsOf(user).map(term)]),
       streamed: true,
     };
   }

@@ -2,7 +2,7 @@ import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { hideInToolOutput, parseParameterValue } from '../cli/support/links.js';
+import { hideInToolOutput, parseParameterValue, valueInBanner } from '../cli/support/links.js';
 import { nothing, type Result } from '../format/result.js';
 import { hideInJson } from '../text/hide-secrets.js';
 
@@ -15,8 +15,12 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
   static override args = { name: text('name of the parameter'), value: json('its value, as JSON') };
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
 
-  override banner(): string {
-    return `Setting global runtime parameter "${this.args.name}" to "${hideInJson(this.args.value.text, this.args.name)}" ...`;
+  override async banner(): Promise<string> {
+    return this.#banner(await valueInBanner(hideInJson(this.args.value.text, this.args.name), () => this.version()));
+  }
+
+  #banner(shown: string): string {
+    return `Setting global runtime parameter "${this.args.name}" to "${shown}" ...`;
   }
 
   async run(): Promise<Result> {
@@ -27,8 +31,7 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
 
   override fallback(): Result {
     const { name, value } = this.args;
-    return hideInJson(value.text, name) !== value.text
-      ? hideInToolOutput(this.nodeTool(), this.banner())
-      : this.nodeTool();
+    const shown = hideInJson(value.text, name);
+    return shown === value.text ? this.nodeTool() : hideInToolOutput(this.nodeTool(), this.#banner(shown));
   }
 }

@@ -4,7 +4,13 @@ import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { fallbackReason } from '../cli/node-tool.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
-import { hasPassword, hideInToolOutput, parseParameterValue, withoutPasswords } from '../cli/support/links.js';
+import {
+  hasPassword,
+  hideInToolOutput,
+  parseParameterValue,
+  valueInBanner,
+  withoutPasswords,
+} from '../cli/support/links.js';
 import { confirmParameterWrite } from '../cli/support/policy-writes.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { toolNotice } from '../cluster/tool-notice.js';
@@ -30,9 +36,13 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     'rabbitctl set_parameter shovel west - < shovel.json',
   ];
 
-  override banner(): string {
+  override async banner(): Promise<string> {
+    return this.#banner(await valueInBanner(hideInJson(this.args.value.text), () => this.version()));
+  }
+
+  #banner(shown: string): string {
     const { args, flags } = this;
-    const value = args.value.text === '-' ? 'the value on stdin' : `"${hideInJson(args.value.text)}"`;
+    const value = args.value.text === '-' ? 'the value on stdin' : `"${shown}"`;
     return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to ${value} in vhost "${flags.vhost}" ...`;
   }
 
@@ -60,7 +70,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     this.context.note(
       "Warning: ps and the sudo log on the node's machine can show the password. To avoid this, write - and pass the value on stdin.",
     );
-    return hideInToolOutput(this.nodeTool(), this.banner());
+    return hideInToolOutput(this.nodeTool(), this.#banner(hideInJson(this.args.value.text)));
   }
 
   /** The node tool's set_parameter takes the value only in argv, which ps shows and sudo logs. This calls the same function. */

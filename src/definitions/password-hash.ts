@@ -1,9 +1,22 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash, pbkdf2Sync, randomBytes } from 'node:crypto';
 import type { Node } from '../cluster/cluster.js';
 
-/** Returns Base64(salt ++ hash(salt ++ password)), as rabbit_password does. */
-export function hashPassword(password: string, algorithm = 'sha256', salt: Uint8Array = randomBytes(4)): string {
-  return Buffer.concat([salt, createHash(algorithm).update(salt).update(password).digest()]).toString('base64');
+/** The broker's own modules `rabbit_password_hashing_NAME`. */
+export const hashingAlgorithms: readonly string[] = ['sha256', 'sha512', 'md5', 'pbkdf2_sha256'];
+
+const saltLength = (algorithm: string): number => (algorithm === 'pbkdf2_sha256' ? 16 : 4);
+
+/** Returns the salt and the salted hash in Base64, as rabbit_password does. */
+export function hashPassword(
+  password: string,
+  algorithm = 'sha256',
+  salt: Uint8Array = randomBytes(saltLength(algorithm)),
+): string {
+  const hash =
+    algorithm === 'pbkdf2_sha256'
+      ? pbkdf2Sync(password, salt, 600_000, 32, 'sha256')
+      : createHash(algorithm).update(salt).update(password).digest();
+  return Buffer.concat([salt, hash]).toString('base64');
 }
 
 /** The fields of a user in definitions. */
@@ -18,10 +31,10 @@ export function hasPassword(user: Credential, password: string): boolean | undef
   const known = knownPassword(user);
   if (known !== undefined) return known === password;
   const name = String(user.hashing_algorithm ?? 'rabbit_password_hashing_sha256');
-  const algorithm = /^rabbit_password_hashing_(sha256|sha512|md5)$/.exec(name)?.[1];
+  const algorithm = hashingAlgorithms.find((each) => name === `rabbit_password_hashing_${each}`);
   if (algorithm === undefined) return undefined;
   const hash = Buffer.from(String(user.password_hash), 'base64');
-  return hashPassword(password, algorithm, hash.subarray(0, 4)) === hash.toString('base64');
+  return hashPassword(password, algorithm, hash.subarray(0, saltLength(algorithm))) === hash.toString('base64');
 }
 
 /** Returns undefined if it cannot be told, as for two hashes. */

@@ -150,6 +150,16 @@ export const features = {
   definitions_are_objects_in_json: { since: '4.2.6' },
   // unsupported_policies: rabbit_classic_queue dropped queue-leader-locator in 4.0.
   leader_locator_of_classic_queue: { since: '4.0.0' },
+  // internal_user:get_tags, rabbit_runtime_parameters: user tags and the names of global parameters are no longer atoms.
+  tags_and_global_names_are_strings: { since: '4.4.0' },
+  // rabbit_stomp.hrl: the columns name, user and connected_at.
+  user_of_stomp_connection: { since: '4.4.0' },
+  // AddSuperStreamCommand: --stream-initial-offset. Before, HTTP ignores that argument.
+  initial_offset_of_super_stream: { since: '4.4.0' },
+  // DeleteShovelCommand: deleting a shovel that is defined but has no status succeeds.
+  deletes_shovel_without_status: { since: '4.3.7' },
+  // set_parameter_command.ex, set_global_parameter_command.ex: the banner omits the login and the query of each URI.
+  bare_uris_in_banner: { since: '4.3.7' },
 
   // Operations and checks.
   // Drain and revive. Later the feature flag maintenance_mode_status is required.

@@ -7,7 +7,7 @@ interface CommandRange {
   readonly not?: readonly [string, string];
 }
 
-/** Node tool commands added after 3.8.9 or removed before 4.3.6. Source: the command modules at RabbitMQ's tags. */
+/** Node tool commands added after 3.8.9 or removed before 4.4.2. Source: the command modules at RabbitMQ's tags. */
 const commandVersions: Readonly<Record<string, CommandRange>> = {
   activate_free_disk_space_monitoring: { since: '3.11.20', not: ['3.12.0', '3.12.1'] },
   activate_stream_consumer: { since: '4.1.2' },
@@ -73,6 +73,8 @@ const commandVersions: Readonly<Record<string, CommandRange>> = {
   set_stream_retention_policy: { since: '3.9.0', last: '4.0.9' },
   set_user_limits: { since: '3.8.10' },
   set_vhost_tags: { since: '3.8.22' },
+  sole_connection_force_delete: { since: '4.4.0' },
+  sole_connection_status: { since: '4.4.0' },
   stream_status: { since: '3.9.0' },
   'streams grow': { since: '4.2.3' },
   'streams shrink': { since: '4.2.3' },

@@ -132,6 +132,7 @@ describe('--if-exists', () => {
     ['clear_user_limits u all', 'Error:\n{:no_such_user, "u"}\n'],
     ['clear_permissions u', '{"message":"User u does not exist","node":"rabbit@mq1","result":"error"}\n'],
     ['delete_super_stream s', 'Error:\nstream_not_found\n'],
+    ['sole_connection_force_delete c', 'Error:\nCould not find an AMQP 1.0 sole connection lease for the given …\n'],
   ])('accepts the refusal of %s by the node tool: %j', async (line, stderr) => {
     const ran = await byTool({ code: 69, stderr }, `${line} --if-exists --json`);
     expect(ran).toMatchObject({ code: 0, stdout: '{"node":"rabbit@mq1","result":"ok"}\n' });

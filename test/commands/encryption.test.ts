@@ -4,6 +4,7 @@ import decryptConfValue from '../../src/commands/decrypt_conf_value.js';
 import encode from '../../src/commands/encode.js';
 import encryptConfValue from '../../src/commands/encrypt_conf_value.js';
 import hashPassword from '../../src/commands/hash_password.js';
+import { hasPassword } from '../../src/definitions/password-hash.js';
 import { textOf as printed } from '../format/printing.js';
 import { instanceOf, runCommand } from './fakes.js';
 
@@ -40,4 +41,12 @@ it('a hash begins with its salt, which differs each time', async () => {
     instanceOf(hashPassword, { args: { cleartext_password }, flags: flags }).validate();
   expect(() => validate('')).toThrow('empty');
   expect(() => validate('p', { 'hashing-algorithm': 'stone' })).toThrow('unknown hashing algorithm');
+});
+
+it('makes and checks PBKDF2 hashes as RabbitMQ 4.4.2 does', async () => {
+  const fits = (password_hash: string, password: string) =>
+    hasPassword({ password_hash, hashing_algorithm: 'rabbit_password_hashing_pbkdf2_sha256' }, password);
+  const ofBroker = 'ILkha3wOdO3+fWeZYmnMNaPnAvBnrL8KjlOwphffCR6ToaJJFEPfYRjG4nqO9Npa';
+  const ours = await textOf(hashPassword, { secret, flags: { 'hashing-algorithm': 'PBKDF2-SHA256' } });
+  expect([fits(ofBroker, 'sésame'), fits(ofBroker, 'sesame'), fits(ours, secret)]).toEqual([true, false, true]);
 });

@@ -102,6 +102,8 @@ describe('shovels', () => {
     const { error, seen } = await runCommand(deleteShovel, { args: { name: 'idle' }, answers });
     expect(requests(seen)).toContain('DELETE parameters/shovel/%2F/idle');
     expect(error).toMatchObject({ exitCode: 69, hint: expect.stringContaining('has been deleted') });
+    const later = await runCommand(deleteShovel, { args: { name: 'idle' }, answers, rabbitmq: '4.3.7' });
+    expect(later.error).toBeUndefined();
   });
 });
 

@@ -12,7 +12,8 @@ import setGlobalParameter from '../../src/commands/set_global_parameter.js';
 import setOperatorPolicy from '../../src/commands/set_operator_policy.js';
 import setParameter from '../../src/commands/set_parameter.js';
 import { DataError, NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { administrator, rowsOf, runCommand } from './fakes.js';
+import { Atom } from '../../src/format/erlang/term.js';
+import { administrator, instanceOf, rowsOf, runCommand } from './fakes.js';
 
 describe('DELETE of a missing object gives 404, but the node tool has its own exit code', () => {
   it.each([
@@ -118,4 +119,23 @@ describe('operator policies', () => {
     expect(error).toMatchObject({ exitCode: 69 });
     expect(error?.hint).toContain('management.restrictions.operator_policy_changes.disabled');
   });
+});
+
+it('the names of global parameters are atoms before 4.4, and then strings', async () => {
+  const answers = { 'GET global-parameters': [{ name: 'g', value: 1 }] };
+  const list = async (rabbitmq: string) =>
+    (await runCommand(listGlobalParameters, { answers, rabbitmq, outputFormat: 'erlang' })).result;
+  expect(await list('4.3.9')).toMatchObject({ rows: [[new Atom('g'), '1']] });
+  expect(await list('4.4.0')).toMatchObject({ rows: [['g', '1']] });
+});
+
+it.each([
+  ['4.3.6', '["amqp://bob:***@west/v?heartbeat=5","amqp://east"]'],
+  ['4.3.7', '["amqp://west/v","amqp://east"]'],
+])('on %s the banners show a URI as the node tool does, but never its password', async (rabbitmq, shown) => {
+  const args = { name: 'g', value: jsonText('["amqp://bob:secret@west/v?heartbeat=5","amqp://east"]', 'value') };
+  for (const command of [setParameter, setGlobalParameter]) {
+    const instance = instanceOf(command, { args, flags: {}, version: async () => ({ rabbitmq }) });
+    expect(await instance.banner?.()).toContain(` to "${shown}" `);
+  }
 });

@@ -31,6 +31,21 @@ it('filters connections by protocol', async () => {
   expect(rowsOf(streams.result)).toEqual([['rabbit@mq1', 'e', '']]);
 });
 
+it('offers the STOMP columns of the version', async () => {
+  const list = (rabbitmq: string, columns: string[], flags = {}) =>
+    runCommand(listStomp, given(columns, { rabbitmq, flags, apiOnly: true }));
+  expect(rowsOf((await list('4.4.0', ['name'])).result)).toEqual([['s']]);
+  expect((await list('4.3.9', ['name'])).error).toBeInstanceOf(UsageError);
+  expect((await list('4.4.0', ['channel'])).error).toBeInstanceOf(UsageError);
+  for (const [rabbitmq, column] of [
+    ['4.3.9', 'channel'],
+    ['4.4.0', 'user'],
+  ] as const)
+    expect((await list(rabbitmq, [], { verbose: true })).result).toMatchObject({
+      columns: expect.arrayContaining([column]),
+    });
+});
+
 it('returns an empty list if the plugin runs, and else falls back to the node tool', async () => {
   const columns = ['conn_name'];
   expect(rowsOf((await runCommand(listWebMqtt, given(columns))).result)).toEqual([]);

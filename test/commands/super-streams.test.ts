@@ -65,3 +65,9 @@ it('reports a refusal without Erlang syntax, with the node tool’s exit code', 
   expect((await add({}, new DataError('[broken'))).error?.message).toBe('[broken');
   expect((await add({}, new DataError('no words of Erlang'))).error?.message).toBe('no words of Erlang');
 });
+
+it('sends an initial offset from 4.4 on, and refuses it where HTTP would ignore it', async () => {
+  const flags = { 'stream-initial-offset': '4611686018427387903' };
+  expect((await add(flags, undefined, '4.4.0')).seen[0]?.body).toEqual({ partitions: 3, arguments: flags });
+  expect(await add(flags, undefined, '4.3.9')).toMatchObject({ seen: [], error: { exitCode: 64 } });
+});

@@ -3,6 +3,7 @@ import addUser from '../../src/commands/add_user.js';
 import deleteUser from '../../src/commands/delete_user.js';
 import listUsers from '../../src/commands/list_users.js';
 import { DataError, NotFound } from '../../src/errors.js';
+import { Atom } from '../../src/format/erlang/term.js';
 import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
 
 describe('add_user', () => {
@@ -67,6 +68,14 @@ it('list_users: reads tags as a list or a string, depending on the version', asy
     ['b', ['x', 'y']],
     ['c', []],
   ]);
+});
+
+it('list_users prints tags as atoms before 4.4, and then as strings', async () => {
+  const answers = { 'GET users': [{ name: 'a', tags: ['x'] }] };
+  const list = async (rabbitmq: string) =>
+    (await runCommand(listUsers, { answers, rabbitmq, outputFormat: 'erlang' })).result;
+  expect(await list('4.3.9')).toMatchObject({ rows: [['a', [new Atom('x')]]] });
+  expect(await list('4.4.0')).toMatchObject({ rows: [['a', ['x']]] });
 });
 
 it('add_user does not treat a 404 from its existence check as an error', async () => {

@@ -59,8 +59,8 @@ const notInStory: Readonly<Record<string, readonly string[]>> = {
     has_reached_target_cluster_size hipe_compile list_amqp10_connections list_channel_interceptors
     list_operator_policies_with_classic_queue_mirroring list_policies_with_classic_queue_mirroring list_stream_tracking
     message_size_stats remove_classic_queue_mirroring_from_policies rename_cluster_node reset_offset rotate_logs
-    set_channel_interceptor_priorities sync_queue update_cluster_nodes queues_transfer_leadership streams_grow
-    streams_shrink streams_transfer_leadership`),
+    set_channel_interceptor_priorities sole_connection_force_delete sole_connection_status sync_queue
+    update_cluster_nodes queues_transfer_leadership streams_grow streams_shrink streams_transfer_leadership`),
   'they need a plugin that is not enabled on the test hosts': words(`
     add_signing_key add_super_stream add_uaa_key clear_auth_backend_cache consistent_hash_exchange_ring_state
     declare_shovel declare_upstream declare-sharded-queue delete-sharded-queue

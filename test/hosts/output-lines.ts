@@ -58,6 +58,7 @@ export const outputLines: readonly OutputLine[] = [
     grow_to_count 1 all; streams grow NODE all; streams shrink NODE`,
     '4.3.0',
   ),
+  ...lines('tool', 'sole_connection_status', '4.4.0'),
   ...lines(
     'own',
     `health; doctor; watch --for 1s; settings; list_clusters; version --client; autocomplete list_q; hash_password secret

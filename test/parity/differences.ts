@@ -111,7 +111,7 @@ export const differences: readonly Difference[] = [
     rows: [['hash_password', 's3cret']],
     versions: { since: '4.0.0', until: '4.1.0' },
     tool: 'Will hash password s3cret, before the hash',
-    ours: 'Will hash provided password',
+    ours: 'Will hash the provided password ..., like 4.3.7 and later',
     oursCode: 0,
     reason: 'output ends up in logs, which must not contain passwords',
   },

@@ -4,6 +4,7 @@ import { interceptorRows } from './rows/interceptors.js';
 import { mirroringPolicyRows } from './rows/mirroring-policies.js';
 import { nodeFactChangeRows, nodeFactRows } from './rows/node-facts.js';
 import { nodeToolChangeRows, nodeToolRows } from './rows/node-tools.js';
+import { soleConnectionRows } from './rows/sole-connections.js';
 import { withoutNodeRows } from './rows/without-node.js';
 import { wrongWordRows } from './rows/wrong-words.js';
 
@@ -12,7 +13,7 @@ describeRows(
   'node',
   {
     reads: [...nodeFactRows, ...nodeToolRows, ...withoutNodeRows, ...interceptorRows, ...wrongWordRows],
-    writes: [...mirroringPolicyRows, ...nodeFactChangeRows, ...nodeToolChangeRows],
+    writes: [...mirroringPolicyRows, ...nodeFactChangeRows, ...nodeToolChangeRows, ...soleConnectionRows],
   },
   {
     batched: true,

@@ -50,6 +50,7 @@ const tail = `
 - \`trace_on\` and \`trace_off\` exit with 64 on an extra argument; the tool of 4.0.5 ignores it.
 - \`await_online_nodes 0\` exits with 65; the tool of 4.0.5 crashes with 70.
 - \`set_parameter\` prints \`***\` for passwords in its banner and its errors, and reads the value \`-\` from stdin.
+- \`hash_password\` contacts no node, so it offers every algorithm and prints the banner of 4.3.7 on every version.
 - Other banners, \`log_tail\` and \`log_tail_stream\` [hide passwords](terminal-reference.md#secrets-in-output) too.
 - \`delete_queue --if-empty\` and \`--if-unused\` keep a stream that fails the condition; the tool deletes it. For a quorum
   queue they exit with 64; the tool deletes nothing either, but can exit with 0.

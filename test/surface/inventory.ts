@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './source-imports.js';
 
-/** A command of RabbitMQ's tools, 3.8 to 4.3: read from their sources. */
+/** A command of RabbitMQ's tools, 3.8 to 4.4: read from their sources. */
 export interface Known {
   readonly name: string;
   /** Set if two tools have a command of this name. */

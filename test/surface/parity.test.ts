@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { recorded } from '../parity/recorded.js';
+import { recorded, recordings } from '../parity/recorded.js';
 import { inventory } from './inventory.js';
 import { commands } from './snapshot.js';
 
@@ -29,4 +29,14 @@ it.each(Object.entries(suites))('on %s each command was compared by what it prin
     );
   });
   expect(lacking.map(({ name }) => name)).toEqual([]);
+});
+
+it('a release without a recording gets the newest earlier one', () => {
+  const newest = recordings().at(-1)?.version;
+  expect(['4.3.9', '4.2.5', '99.0.0', 'sid'].map((suite) => recorded(suite).version)).toEqual([
+    '4.3.6',
+    '4.2.5',
+    newest,
+    '',
+  ]);
 });

@@ -12,6 +12,7 @@ it('every rule that predicts an outcome has a case for real brokers', () => {
     ruleCases.flatMap((row) => refusalsOf(row, { version, exchangeTypes: ['direct'] }).map(({ rule }) => rule)),
   );
   expect(Object.keys(refusalRules).filter((rule) => !met.includes(rule))).toEqual([
+    'pbkdf2',
     'queue-type-flag',
     'default-exchange',
     'reply-to-binding',
@@ -26,6 +27,17 @@ it.each([
   ['5.0.0', ['rabbitmq_management'], 'uncertain'],
 ])('an unknown policy key on %s with %j is %s', (version, plugins, effect) => {
   expect(effectsOf(['policies', { definition: { novel: 1 } }], { version, plugins })).toEqual([effect]);
+});
+
+it('warns of a PBKDF2 hash that the version cannot check', () => {
+  const user = {
+    name: 'u',
+    tags: '',
+    password_hash: 'AAAA',
+    hashing_algorithm: 'rabbit_password_hashing_pbkdf2_sha256',
+  };
+  const found = ['4.3.9', '4.4.0'].map((version) => findRefusals('users', user, { version }));
+  expect(found).toMatchObject([[{ rule: 'pbkdf2', effect: 'uncertain' }], []]);
 });
 
 it('the state of a deprecated feature overrides the default of the version', () => {

@@ -69,7 +69,7 @@ const flagSources: Readonly<Record<string, CompletionSource>> = {
   'object-type': words('queue exchange'),
   type: words('direct fanout topic headers'),
   'leader-locator': words('client-local balanced'),
-  'hashing-algorithm': words('sha256 sha512 md5'),
+  'hashing-algorithm': words('sha256 sha512 md5 pbkdf2_sha256'),
   'backup-dir': { from: 'directories' },
   config: files,
   definitions: files,

@@ -11,6 +11,7 @@ const absent = {
     /^(Queue not found|No such queue was found|queue '.*' was not found|Object \(.*\) was not found)|^\W*(error\W+)?not_found\b/s,
   parameter: /^Parameter does not exist/,
   shovel: /^Shovel with the given name was not found/,
+  lease: /^Could not find an AMQP 1\.0 sole connection lease/,
   superStream: /^\W*(error\W+)?stream_not_found\b/,
   node: /^\W*((error|failed_to_remove_node\W+[^\s,]+)\W+)*(not_a_cluster_node\b|The node selected is not in the cluster)/,
 } as const;

@@ -22,7 +22,7 @@ const names: Readonly<Record<string, RegExp>> = {
   'KEY=VALUE': /^set$/,
   LIST: /^(drop|ignore|permitted|skip)$/,
   MODE: /^(dead-letter-strategy|feature-flags|guest|packages|progress|restart)$/,
-  N: /^(canary|count|cpu|delete-after|file-descriptors|initial-cluster-size|iterations|max-(connections|hops)|min-consumers|number|parallel(-stage)?|partitions|prefetch|priority|shards|speed|tasks|within|(.*-)?limit)$/,
+  N: /^(canary|count|cpu|delete-after|file-descriptors|initial-cluster-size|iterations|max-(connections|hops)|min-consumers|number|parallel(-stage)?|partitions|prefetch|priority|shards|speed|stream-initial-offset|tasks|within|(.*-)?limit)$/,
   NAME: /^(job|reference)$/,
   NODES: /^gone$/,
   PATTERN: /^keep-classic$/,

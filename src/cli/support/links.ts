@@ -8,6 +8,7 @@ import { AlreadyExists, CheckFailed, CliError, DataError, NotFound } from '../..
 import type { PassThroughResult } from '../../format/result.js';
 import { commandToType } from '../../text/advice.js';
 import { hideArgumentDump, hideInBrokerOutput, hideInJson } from '../../text/hide-secrets.js';
+import { hasFeature } from '../../versions/capabilities.js';
 
 const kinds = {
   shovel: { component: 'shovel', plugin: 'rabbitmq_shovel' },
@@ -66,6 +67,15 @@ export async function updateUpstream(api: ManagementApi, vhost: string, name: st
 // The URIs of shovels and upstreams contain passwords. Banners, JSON errors and the server's refusals would repeat them.
 
 export const hasPassword = (json: string): boolean => hideInJson(json) !== json;
+
+/** Shortens the URIs in a parameter's value as the node's own banner does. Asks for the version only if it matters. */
+export async function valueInBanner(
+  json: string,
+  version: () => Promise<{ readonly rabbitmq: string }>,
+): Promise<string> {
+  const bare = json.replace(/:\/\/[^/?#]*@/g, '://').replace(/(:\/\/[^"\s?]*)\?[^"\s]*/g, '$1');
+  return bare !== json && hasFeature((await version()).rabbitmq, 'bare_uris_in_banner') ? bare : json;
+}
 
 /** Parses a parameter's value. Throws DataError (69), which quotes the text only if it has no password. */
 export function parseParameterValue(value: JsonCommandArgument): unknown {

@@ -147,8 +147,8 @@ export const listAnswers: Answers = {
   list_stomp_connections: columns({
     ...pluginConnection,
     ...each(pid, 'connection channel'),
-    ...each(text, 'session_id version auth_login'),
-    ...each(integer, 'channels channel_max'),
+    ...each(text, 'name session_id version auth_login'),
+    ...each(integer, 'channels channel_max connected_at'),
     implicit_connect: boolean,
     peer_addr: address,
   }),

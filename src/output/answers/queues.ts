@@ -90,6 +90,7 @@ const description = single('json', {
 export const queueAnswers: Answers = {
   ...each(renaming('Log Index', 'last_log_index', raftMember), 'quorum_status coordinator_status'),
   metadata_store_status: rows('erlang', storeMember),
+  sole_connection_status: rows('erlang', raftMember),
   ...each(resized, 'grow grow_to_count shrink streams:grow streams:shrink'),
   ...each(leaderCounts, 'rebalance post_upgrade'),
   force_checkpoint: rows('erlang', queueResult),

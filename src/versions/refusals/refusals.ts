@@ -103,6 +103,19 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   patterns: { kinds: [...policies, 'permissions', 'topic_permissions'], find: checks.checkPatterns },
   user: { kinds: ['users'], find: checks.checkUser },
   'user-limits': { kinds: ['users'], since: '3.10.0', find: checkUserLimits },
+  // The import stores any module's name, and only a login finds that it is missing.
+  pbkdf2: {
+    kinds: ['users'],
+    until: features.pbkdf2_passwords.since,
+    find: ({ password_hash: hash, hashing_algorithm: algorithm }) => [
+      Boolean(hash) &&
+        algorithm === 'rabbit_password_hashing_pbkdf2_sha256' && {
+          uncertain: 'the user could not log in, because RabbitMQ checks a PBKDF2 hash only from 4.4 on',
+        },
+    ],
+    remedy:
+      'Replace the hash with one from hash_password, and set hashing_algorithm to rabbit_password_hashing_sha256.',
+  },
   'tag-list': {
     kinds: ['users'],
     until: '3.9.0',

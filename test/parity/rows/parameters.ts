@@ -70,6 +70,8 @@ const ofCluster: readonly Row[] = [
   global('g', '{"a":[1,{"b":2.0}],"c":"é"}'),
   global('g', '[]', '--formatter', 'json'),
   global('g', '{}', '--dry-run'),
+  { ...global('g', '{"uri":"amqp://bob@west/%2F?heartbeat=5"}'), since: '4.3.0' },
+  { ...global('g', '["amqps://bob:secret@west","amqp://east"]'), since: '4.3.7' },
   global('g', 'text'),
   global('g', 'text', '--formatter', 'json'),
   global('g', ''),

@@ -47,6 +47,11 @@ export const pluginRows: readonly Row[] = [
   ...withFormatters(['json', 'erlang'], 'list_stomp_connections').map(byTool),
   { argv: ['list_stomp_connections', 'conn_name', 'host', 'port', 'peer_host', 'channels', 'frame_max', 'ssl'] },
   { argv: ['list_stomp_connections', 'conn_name', 'channel_max', '--formatter', 'json'] },
+  ...withFormatters(['table', 'json', 'erlang'], 'list_stomp_connections', 'name', 'user', 'connected_at').map(
+    (row): Row => ({ ...row, since: '4.4.0', code: 0 }),
+  ),
+  { argv: ['list_stomp_connections', 'user'], since: '4.3.0', until: '4.4.0', code: 64 },
+  byTool({ argv: ['list_stomp_connections', 'channel'], since: '4.4.0', code: 64 }),
   byTool({ argv: ['list_stomp_connections', '-V'] }),
   { argv: ['list_stomp_connections', 'nonsense'], code: 64 },
   byTool({ argv: ['list_amqp10_connections'] }),

@@ -47,6 +47,20 @@ export const superStreamRows: readonly Row[] = [
   makes('--routing-keys', 'a,b'),
   makes('--partitions', '1', ...limits, '--leader-locator', 'balanced', '--initial-cluster-size', '1'),
   makes('--partitions', '1', '--max-length-bytes', '5MiB', '--max-age', '+PT1.5S', '--leader-locator', 'client-local'),
+  ...['1000', '4611686018427387903'].map(
+    (offset): Row => ({ ...makes('--partitions', '1', '--stream-initial-offset', offset), since: '4.4.0', code: 0 }),
+  ),
+  ...['-1', '4611686018427387904', 'x'].map(
+    (offset): Row => ({ ...add('--stream-initial-offset', offset), since: '4.4.0', code: 64 }),
+  ),
+  {
+    ...add('--stream-initial-offset', '7'),
+    setup: blank,
+    probes: [exchange],
+    since: '4.3.0',
+    until: '4.4.0',
+    code: 64,
+  },
   { ...makes('--binding-keys', ', '), since: '3.12.10', asksTool: true },
   {
     ...toolRow('add_super_stream', 'or/ders é', '-p', 'su/per é', '--partitions', '1'),

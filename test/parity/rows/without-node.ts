@@ -47,6 +47,16 @@ export const withoutNodeRows: readonly Row[] = [
       ...{ argv: ['hash_password', 'secret', '--hashing-algorithm', name], only: 'exit code', code: 0, since: '4.3.5' },
     }),
   ),
+  { argv: ['hash_password', 'secret', '-q'], mask: masks.encrypted, code: 0, since: '4.3.7' },
+  { argv: ['hash_password', 'geheim'], mask: masks.encrypted, code: 0, since: '4.3.7' },
+  ...['pbkdf2_sha256', 'PBKDF2-SHA256'].map(
+    (name): Row => ({
+      argv: ['hash_password', 'secret', '--hashing-algorithm', name],
+      mask: masks.encrypted,
+      code: 0,
+      since: '4.4.0',
+    }),
+  ),
   { argv: ['hash_password', 'secret', '--hashing-algorithm', 'stone'], since: '4.3.5', code: 65 },
   { argv: ['hash_password', ''], since: '4.3.5', code: 65 },
   // list_user_limits exists since 3.8.10, and rabbitctl completes its own command names.
