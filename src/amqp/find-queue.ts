@@ -1,5 +1,5 @@
 import type { Queue } from '../api/queues.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import { mapMissingObject } from '../api/vhosts.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { DataError } from '../errors.js';
 import { typeOfQueue } from '../queues/quorum/convert.js';
@@ -11,10 +11,11 @@ export async function findQueue(
   vhost: string,
   name: string,
 ): Promise<Queue & { readonly type: string }> {
-  const queue = await mapNotFound(getDefinition(api, vhost, name), (cause) =>
-    cause.message === 'vhost_not_found'
-      ? noSuchVhost(vhost)(cause)
-      : new DataError(`There is no queue "${name}" in virtual host "${vhost}"`, { cause }),
+  const queue = await mapMissingObject(
+    api,
+    vhost,
+    getDefinition(api, vhost, name),
+    (cause) => new DataError(`There is no queue "${name}" in virtual host "${vhost}"`, { cause }),
   );
   return { ...queue, type: typeOfQueue(queue) };
 }

@@ -229,7 +229,8 @@ class Client implements ManagementApi {
 
   async #refusal(response: HttpResponse, text: string, path: Path, request: string, { login }: RequestOptions) {
     const proxy = this.#endpoint.secure ? undefined : this.#settings.proxy;
-    if (proxy !== undefined && isProxyPage(response.status, getHeader(response, 'server'), text))
+    const server = getHeader(response, 'server');
+    if (proxy !== undefined && isProxyPage(response.status, server, text))
       return proxyAnswerError(parseProxy(proxy).endpoint, this.#endpoint, response.status, responseExcerpt(text));
     const { credentialsGiven } = login ? { credentialsGiven: true } : this.#settings;
     const username = login?.username ?? (this.#settings.token ? undefined : this.#settings.username);
@@ -239,6 +240,7 @@ class Client implements ManagementApi {
       status: response.status,
       text,
       location,
+      server,
       where,
       request,
       path,

@@ -66,14 +66,19 @@ export class AccessRefused extends NotPermitted {
 }
 
 /** The error for virtual hosts in which the user has no permissions at all. `username` is undefined with a token. */
-export function closedVhostsError(username: string | undefined, vhosts: readonly string[], lead = ''): AccessRefused {
+export function closedVhostsError(
+  username: string | undefined,
+  vhosts: readonly string[],
+  lead = '',
+  doubt = '',
+): AccessRefused {
   const sorted = vhosts.toSorted();
   const names = joinFirst(
     sorted.map((vhost) => JSON.stringify(vhost)),
     5,
   );
   const user = username === undefined ? 'the user of the token' : `user "${username}"`;
-  const message = `${lead}${user} has no permissions in virtual host${vhosts.length === 1 ? '' : 's'} ${names}`;
+  const message = `${lead}${user} has no permissions in virtual host${vhosts.length === 1 ? '' : 's'} ${names}${doubt}`;
   if (username === undefined)
     return new AccessRefused(message, {
       username,

@@ -10,6 +10,22 @@ export function path(literals: TemplateStringsArray, ...values: readonly string[
   ) as Path;
 }
 
+/** The virtual host that a path is about, if it is about one. */
+export function vhostOfPath(target: string): string | undefined {
+  const encoded = vhostInPath.exec(target)?.[1];
+  return encoded === undefined ? undefined : decodeURIComponent(encoded);
+}
+
+/** What precedes the virtual host in a path. The last form is the usual one: `queues/VHOST/NAME`. */
+const beforeVhost = [
+  'queues/quorum(?=/[^/]+/[^/]+/(?:status|replicas))',
+  'stream/(?:consumers|publishers|connections|super-streams)(?!/[^/]+/tracking$)',
+  'parameters/[^/]+',
+  '(?:shovels|federation-links|health/checks/[^/]+)/vhost',
+  'queues|exchanges|bindings|consumers|stream|(?:operator-)?policies|vhosts|vhost-limits',
+];
+const vhostInPath = new RegExp(`^(?:${beforeVhost.join('|')})/([^/]+)`);
+
 export const bulkRequests = 64;
 
 export interface RequestOptions {

@@ -39,8 +39,7 @@ export type AckMode = (typeof ackModes)[number];
 
 /**
  * Publishes a message and returns whether it was routed to a queue or exchange. An empty name means the default
- * exchange. Throws NotFound (`exchange_not_found`, `vhost_not_found`), DataError with the server's reason, or
- * AccessRefused.
+ * exchange. Throws NotFound, DataError with the server's reason, ApiRefused during an alarm, or AccessRefused.
  */
 export async function publish(api: ManagementApi, vhost: string, message: OutgoingMessage): Promise<boolean> {
   const { exchange: name, routing_key, payload, properties } = message;

@@ -12,6 +12,7 @@ import {
   type UnavailableReason,
 } from './errors.js';
 import { parseJson, printJson } from './json.js';
+import { vhostOfPath } from './management-api.js';
 import { proxyAuthError } from './proxy.js';
 import { responseExcerpt } from './transport-errors.js';
 
@@ -20,6 +21,8 @@ export interface RefusedRequest {
   readonly status: number;
   readonly text: string;
   readonly location: string | undefined;
+  /** The header `Server`. */
+  readonly server: string | undefined;
   /** `mq1:15671`. */
   readonly where: string;
   /** `GET /api/overview`, with secrets redacted. */
@@ -49,9 +52,9 @@ export function explainRefusal(refusal: RefusedRequest): Error {
   if (status === 401) return explainUnauthorized(refusal, reason, answer);
   if (status === 403) return new NotPermitted(`${where} does not allow ${request}: ${reason ?? 'forbidden'}`);
   if (status === 404) {
-    // 4.2.9 and 4.3 report a closed virtual host in these words, and a missing one as "Object Not Found".
-    if (answer?.error === 'not_found' && reason === 'Not Found') return closedVhost(refusal);
-    if (isRabbitsNotFound(answer) && !universalPaths.has(refusal.path)) return new NotFound(reason ?? 'Not Found');
+    // This may also be a closed virtual host: `tellingForbiddenFromMissing` decides that.
+    if (isRabbitsNotFound(answer, refusal.server) && !universalPaths.has(refusal.path))
+      return new NotFound(reason ?? 'Not Found');
     return unavailable(
       'not-management',
       `${where} has no Management HTTP API at this address`,
@@ -108,7 +111,7 @@ export function explainRefusal(refusal: RefusedRequest): Error {
  * are JSON with a reason, or empty. It never answers 403, 502, 503 or 504 without a body.
  */
 export function isProxyPage(status: number, server: string | undefined, text: string): boolean {
-  if (status < 400 || status === 401 || status === 407 || /cowboy/i.test(server ?? '')) return false;
+  if (status < 400 || status === 401 || status === 407 || isBroker(server)) return false;
   const answer = parseErrorBody(text);
   if (answer?.reason !== undefined || answer?.status === 'failed') return false;
   return [403, 502, 503, 504].includes(status) || (answer === undefined && text.trim() !== '');
@@ -138,8 +141,8 @@ function requiredTag(request: string, path: string, reason: string): string | un
 const administratorPaths =
   /^(users|permissions|topic-permissions|definitions|cluster-name|operator-policies\/[^/]+\/[^/]+|vhosts\/.+)(\/|$)/;
 
-/** Paths where 503 rejects only this request: no such queue, no such node. */
-const refusesWith503 = /^queues\/quorum\//;
+/** Paths where 503 rejects only this request: no such queue, no such node, publishing during an alarm. */
+const refusesWith503 = /^queues\/quorum\/|^exchanges\/.*\/publish$/;
 
 /** 3.8.9 reports an unhealthy node with 500, 3.10.8 with 503. */
 const failsWith500 = /^healthchecks\/node\//;
@@ -159,14 +162,13 @@ const universalPaths = new Set([
 type ErrorBody = Readonly<Record<string, unknown>>;
 
 /** Gateways also send 404 with a JSON body. That must not be mistaken for an empty list or a deleted object. */
-function isRabbitsNotFound(answer: ErrorBody | undefined): boolean {
-  return answer?.reason !== undefined && typeof answer.error === 'string' && notFoundErrors.has(answer.error);
+function isRabbitsNotFound(answer: ErrorBody | undefined, server: string | undefined): boolean {
+  return answer?.reason !== undefined && (isBroker(server) || notFoundErrors.has(String(answer.error)));
 }
 
-/**
- * The `error` values for a missing object or route (Erlang's phrase and the standard one), and for another missing
- * object that the request depends on.
- */
+const isBroker = (server: string | undefined): boolean => /cowboy/i.test(server ?? '');
+
+/** The broker's words in `error`, for an answer whose header `Server` a reverse proxy has replaced. */
 const notFoundErrors = new Set(['Object Not Found', 'Not Found', 'not_found']);
 
 function explainUnauthorized(
@@ -210,21 +212,11 @@ function explainUnauthorized(
 }
 
 function closedVhost({ path, request, where, username }: RefusedRequest): AccessRefused {
-  const vhost = vhostInPath.exec(path)?.[1];
+  const vhost = vhostOfPath(path);
   return vhost === undefined
     ? accessRefused(`${where} refused ${request}: the user has no permissions in the virtual host`, username)
-    : closedVhostsError(username, [decodeURIComponent(vhost)]);
+    : closedVhostsError(username, [vhost]);
 }
-
-/** What precedes the virtual host in a path. The last form is the usual one: `queues/VHOST/NAME`. */
-const beforeVhost = [
-  'queues/quorum(?=/[^/]+/[^/]+/(?:status|replicas))',
-  'stream/(?:consumers|publishers|connections|super-streams)(?!/[^/]+/tracking$)',
-  '(?:parameters|shovels|federation-links)/[^/]+',
-  'health/checks/[^/]+/vhost',
-  '[^/]+',
-];
-const vhostInPath = new RegExp(`^(?:${beforeVhost.join('|')})/([^/]+)`);
 
 const accessRefused = (message: string, username: string | undefined): AccessRefused =>
   new AccessRefused(message, { username, hint: 'over HTTP, the user’s permissions in the virtual host apply' });

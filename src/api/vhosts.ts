@@ -1,4 +1,4 @@
-import { NotPermitted, Unavailable } from '../errors.js';
+import { NotFound, NotPermitted, Unavailable } from '../errors.js';
 import { isConnectionLost, LoginRefused } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound, mapNotFound, noSuchVhost } from './refusals.js';
@@ -101,6 +101,22 @@ export async function checkVhost(api: ManagementApi, vhost: string): Promise<voi
 /** Throws AccessRefused if the virtual host is closed to the user, and rabbitmqctl's error if it does not exist. */
 export async function requireOpenVhost(api: ManagementApi, vhost: string): Promise<void> {
   await mapNotFound(api.request('GET', path`policies/${vhost}`, { query: { columns: 'name' } }), noSuchVhost(vhost));
+}
+
+/** Replaces NotFound with rabbitmqctl's error if the virtual host is missing, and otherwise with that of `explain`. */
+export async function mapMissingObject<T>(
+  api: ManagementApi,
+  vhost: string,
+  request: Promise<T>,
+  explain: (cause: NotFound) => Error,
+): Promise<T> {
+  try {
+    return await request;
+  } catch (error) {
+    if (!(error instanceof NotFound)) throw error;
+    await requireOpenVhost(api, vhost);
+    throw explain(error);
+  }
 }
 
 /** Returns undefined if the virtual host has no default. Some versions then send the string "undefined". */

@@ -9,6 +9,7 @@ import { containerText } from '../ssh/container.js';
 import type { Host, SshSettings } from '../ssh/host.js';
 import { isWindows } from '../system/platform.js';
 import { noteContainer } from '../text/advice.js';
+import { tellingForbiddenFromMissing } from './forbidden-or-missing.js';
 import { aroundRequests } from './retry.js';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
@@ -89,7 +90,8 @@ export function createApiFactory(
   return (url) =>
     lazyApi(url, options.signal, async () => {
       const open = options.openApi ?? (await import('../api/client.js')).openApi;
-      const api = open({ ...(await apiSettingsOf(settings, host, options, access)), url });
+      const login = await apiSettingsOf(settings, host, options, access);
+      const api = tellingForbiddenFromMissing(open({ ...login, url }), login.token ? undefined : login.username);
       const { beforeRequest } = options;
       return beforeRequest ? aroundRequests(api, (_method, send) => beforeRequest(url).then(send)) : api;
     });

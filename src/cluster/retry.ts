@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NoConnectionInTime, NoTokenNow } from '../api/errors.js';
-import type { ManagementApi, Method, Path } from '../api/management-api.js';
+import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import { stopwatch } from '../async/clock.js';
 import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
 
@@ -140,16 +140,27 @@ const wasNeverSent = (error: unknown): boolean =>
   error instanceof NoTokenNow ||
   (error instanceof Unavailable && !error.reached);
 
-type Around = <T>(method: Method, send: () => Promise<T>, isStreamed: boolean, path: Path) => Promise<T>;
+type Around = <T>(
+  method: Method,
+  send: () => Promise<T>,
+  isStreamed: boolean,
+  path: Path,
+  options?: RequestOptions,
+) => Promise<T>;
 
 /** Passes each request through `around`. For a streamed answer, `send` resolves at the first chunk. */
 export function aroundRequests(api: ManagementApi, around: Around): ManagementApi {
-  async function* streamed<T>(method: Method, path: Path, open: () => AsyncIterable<T>): AsyncGenerator<T, void> {
+  async function* streamed<T>(
+    method: Method,
+    path: Path,
+    options: RequestOptions | undefined,
+    open: () => AsyncIterable<T>,
+  ): AsyncGenerator<T, void> {
     const begin = async () => {
       const rest = open()[Symbol.asyncIterator]();
       return { first: await rest.next(), rest };
     };
-    const { first, rest } = await around(method, begin, true, path);
+    const { first, rest } = await around(method, begin, true, path, options);
     try {
       for (let next = first; !next.done; next = await rest.next()) yield next.value;
     } finally {
@@ -160,9 +171,9 @@ export function aroundRequests(api: ManagementApi, around: Around): ManagementAp
     get url() {
       return api.url;
     },
-    request: (method, path, options) => around(method, () => api.request(method, path, options), false, path),
-    stream: (method, path, options) => streamed(method, path, () => api.stream(method, path, options)),
-    items: (path, options) => streamed('GET', path, () => api.items(path, options)),
+    request: (method, path, options) => around(method, () => api.request(method, path, options), false, path, options),
+    stream: (method, path, options) => streamed(method, path, options, () => api.stream(method, path, options)),
+    items: (path, options) => streamed('GET', path, options, () => api.items(path, options)),
     close: () => api.close(),
   };
 }

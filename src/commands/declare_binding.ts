@@ -1,6 +1,6 @@
 import { parseObjectArgument } from '../api/json.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { bind } from '../api/topology.js';
+import { mapMissingObject } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';
@@ -44,9 +44,7 @@ export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
         arguments: table,
       },
     );
-    await mapNotFound(put, (cause) =>
-      cause.message === 'vhost_not_found' ? noSuchVhost(vhost)(cause) : new DataError(cause.message, { cause }),
-    );
+    await mapMissingObject(cluster.api, vhost, put, (cause) => new DataError(cause.message, { cause }));
     return nothing;
   }
 }

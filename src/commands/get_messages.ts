@@ -1,6 +1,6 @@
 import { ackModes, getMessages, type Message } from '../api/messages.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
+import { mapMissingObject } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
@@ -51,10 +51,11 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     const { vhost, count, truncate } = flags;
     const removes = ['ack_requeue_false', 'reject_requeue_false'].includes(flags['ack-mode']);
     const request = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
-    const messages = await mapNotFound(request, (cause) =>
-      cause.message === 'vhost_not_found'
-        ? noSuchVhost(vhost)(cause)
-        : new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),
+    const messages = await mapMissingObject(
+      cluster.api,
+      vhost,
+      request,
+      (cause) => new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),
     ).catch((error: unknown) => {
       const mayHaveRun = error instanceof TimedOut || (error instanceof Unavailable && error.reached);
       if (!removes || !mayHaveRun) throw error;

@@ -3,7 +3,7 @@ import { parseObjectArgument } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { publish } from '../api/messages.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import { mapMissingObject } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
 import { jsonOption } from '../cli/flags/topology.js';
@@ -135,10 +135,11 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
           ? properties
           : { ...properties, headers: { ...(properties.headers as object | undefined), ...headers } },
     });
-    const routed = await mapNotFound(sent, (cause) =>
-      cause.message === 'vhost_not_found'
-        ? noSuchVhost(vhost)(cause)
-        : new DataError(`There is no exchange "${exchange}" in virtual host "${vhost}"`, { cause }),
+    const routed = await mapMissingObject(
+      cluster.api,
+      vhost,
+      sent,
+      (cause) => new DataError(`There is no exchange "${exchange}" in virtual host "${vhost}"`, { cause }),
     );
     if (!routed) {
       throw new CheckFailed(

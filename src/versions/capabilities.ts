@@ -35,6 +35,10 @@ export const features = {
   classic_queue_leader: { since: '4.0.3' },
   // list_queues_command.ex: the column operator_policy.
   operator_policy_of_queue: { since: ['3.9.27', '3.10.13', '3.11.5'] },
+  // rabbit_web_dispatch_access_control: a virtual host without permissions gives 404 instead of 401.
+  closed_vhost_looks_missing: { since: ['4.2.9', '4.3.3'] },
+  // rabbit_mgmt_wm_global_parameters: only administrators see MQTT's mappings to virtual hosts.
+  mqtt_parameters_only_for_administrators: { since: ['4.3.9', '4.4.2'] },
   // rabbit_auth_backend_internal: deleting an unknown user succeeds.
   delete_unknown_user: { since: '3.12.0' },
   // rabbit_vhost:put_vhost updates the description and tags of an existing virtual host.

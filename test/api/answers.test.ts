@@ -83,16 +83,12 @@ describe('answers', () => {
     path`stream/${'a/b'}/s/tracking`,
     path`stream/consumers/${'a/b'}`,
     path`health/checks/quorum-queues-without-elected-leaders/vhost/${'a/b'}/pattern/x`,
-  ])('names a closed virtual host and its grant, for 401 and for the 404 of 4.3: %s', async (route) => {
-    for (const [status, error, reason] of [
-      [401, 'not_authorised', 'User not authorised to access virtual host'],
-      [404, 'not_found', 'Not Found'],
-    ] as const) {
-      const refusal = (await refused(status, { error, reason }, {}, route)).error;
-      expect(refusal).toBeInstanceOf(AccessRefused);
-      expect(refusal.message).toContain('has no permissions in virtual host "a/b"');
-      expect(refusal.hint).toContain('set_permissions -p a/b --username ADMINISTRATOR');
-    }
+  ])('names a closed virtual host and its grant, for 401: %s', async (route) => {
+    const body = { error: 'not_authorised', reason: 'User not authorised to access virtual host' };
+    const refusal = (await refused(401, body, {}, route)).error;
+    expect(refusal).toBeInstanceOf(AccessRefused);
+    expect(refusal.message).toContain('has no permissions in virtual host "a/b"');
+    expect(refusal.hint).toContain('set_permissions -p a/b --username ADMINISTRATOR');
   });
 
   test('explains a 401 for guest', async () => {
@@ -141,6 +137,11 @@ describe('answers', () => {
     expect(error).toMatchObject({ why: 'not-management', reached: true });
     expect(error.message).toBe(`${where} has no Management HTTP API at this address`);
     expect(error.hint).toContain('rabbitmq-plugins enable rabbitmq_management');
+  });
+
+  test('404 from the broker’s own server means a missing object in any words', async () => {
+    const { error } = await refused(404, { error: 'absent', reason: 'Gone' }, {}, undefined, { server: 'Cowboy' });
+    expect(error).toBeInstanceOf(NotFound);
   });
 
   test('404 for a list that every version has means a wrong address', async () => {

@@ -30,7 +30,11 @@ const overview = {
 /** A fake management listener with a route table: `'GET queues/%2F': [...]`. Other paths do not exist. */
 export async function broker(answers: Readonly<Record<string, Answer>> = {}): Promise<Broker> {
   const seen: Seen[] = [];
-  const all: Readonly<Record<string, Answer>> = { 'GET overview': overview, ...answers };
+  const all: Readonly<Record<string, Answer>> = {
+    'GET overview': overview,
+    'GET whoami': { name: 'ops', tags: ['administrator'] },
+    ...answers,
+  };
   const server = await serve(async (request, response) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://broker');
     const text = await bodyOf(request);

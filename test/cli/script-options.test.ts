@@ -106,12 +106,12 @@ describe('--retry', () => {
 describe('--if-exists', () => {
   it.each([
     ['policymaker', [], 404, 77],
-    ['policymaker', [{ name: 'v' }], 404, 0],
-    ['monitoring', [{ name: 'v' }], closed, 77],
-    ['monitoring', [{ name: 'v' }], 404, 0],
+    ['policymaker', [{ name: 'v' }], [], 0],
+    ['monitoring', [{ name: 'v' }], 404, 77],
+    ['monitoring', [{ name: 'v' }], [], 0],
     ['monitoring', [], 404, 0],
-  ])('trusts a 404 only if the user would see the object: %s, %j, %j', async (tag, vhosts, refusal, code) => {
-    const answers = { 'GET whoami': { name: 'ci', tags: [tag] }, 'GET vhosts': vhosts, 'DELETE policies/v/p': refusal };
+  ])('trusts a 404 only if the user would see the object: %s, %j, %j', async (tag, vhosts, policies, code) => {
+    const answers = { 'GET whoami': { name: 'ci', tags: [tag] }, 'GET vhosts': vhosts, 'GET policies/v': policies };
     expect((await overHttp(answers, 'clear_policy p -p v --if-exists')).code).toBe(code);
   });
 

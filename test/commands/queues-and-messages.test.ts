@@ -155,9 +155,9 @@ describe('messages', () => {
   });
 
   it('reports a missing virtual host, exchange or queue', async () => {
-    const nowhere = { 'POST exchanges/%2F/amq.default/publish': new NotFound('vhost_not_found') };
-    expect((await runCommand(publishMessage, { answers: nowhere })).error?.message).toMatch(/^Virtual host/);
-    const { error } = await runCommand(getMessages, { args: { queue: 'q' }, flags: { count: 1 } });
+    expect((await runCommand(publishMessage)).error?.message).toMatch(/^Virtual host/);
+    const answers = { 'GET policies/%2F': [] };
+    const { error } = await runCommand(getMessages, { args: { queue: 'q' }, flags: { count: 1 }, answers });
     expect(error).toMatchObject({ exitCode: 65, message: 'There is no queue "q" in virtual host "/"' });
   });
 });

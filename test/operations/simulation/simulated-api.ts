@@ -33,7 +33,15 @@ export function simulatedApi(world: World, node: SimulatedNode, life: Life): Man
     });
     if (status < 300) return body;
     throw explainRefusal({
-      ...{ status, text: JSON.stringify(body), location: undefined, where, request: `${method} /api/${path}`, path },
+      ...{
+        status,
+        text: JSON.stringify(body),
+        location: undefined,
+        server: undefined,
+        where,
+        request: `${method} /api/${path}`,
+        path,
+      },
       ...{ username: 'ops', credentialsGiven: true },
     });
   };
