@@ -44,7 +44,7 @@ it.each([false, true])(
 it('does not report a lost administrator tag that the user never had', async () => {
   const node = await broker({
     'GET whoami': { name: 'me', tags: ['management'] },
-    'GET users/me': { name: 'me' },
+    'GET users/me': { name: 'me', tags: ['management'] },
     'PUT users/me': 204,
   });
   const words = ['--url', node.url, '--username', 'me', 'change_password', 'me', 'new'];
