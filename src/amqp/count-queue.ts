@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { countReadyMessages, getQueue, type Queue } from '../api/queues.js';
+import { getQueue, getQueueCounts, type Queue } from '../api/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { Unavailable } from '../errors.js';
 import { isServing } from '../queues/shards.js';
@@ -25,7 +25,7 @@ export async function countQueue(
     if (waited >= 2 * pause) {
       const { state } = await getQueue(api, vhost, name);
       const serves = state === undefined || isServing(state);
-      if (serves && (await countReadyMessages(api, vhost, name)) === 0) return count;
+      if (serves && (await getQueueCounts(api, vhost, name)).messages_ready === 0) return count;
       if (waited >= patience) {
         throw new Unavailable(`quorum queue "${name}" does not report its messages`, {
           hint: `It may have no leader. Check its members: ${commandToType('quorum_status', [name], { vhost })}`,

@@ -1,9 +1,11 @@
-import type { Queue } from '../api/queues.js';
+import { getQueueCounts, type Queue } from '../api/queues.js';
+import { systemClock } from '../async/clock.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type DeliveryLimit, findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
 import { hasSingleConsumer } from '../queues/single-consumer.js';
+import { findWithheld, withheldText } from '../queues/withheld-messages.js';
 import { commandToType } from '../text/advice.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
 import { amqp10Losses, convertsAmqp10, findAmqp10Use } from './amqp10.js';
@@ -55,6 +57,8 @@ export class Dump {
   #deliveryLimit: DeliveryLimit | undefined;
   /** Messages that the next counted return takes past the delivery limit. */
   #atLimit = 0;
+  /** What stays in a queue that the dump was meant to empty. */
+  #rest: string | undefined;
 
   constructor(request: DumpRequest, context: DumpContext) {
     this.#request = request;
@@ -108,6 +112,13 @@ export class Dump {
     } finally {
       await file?.close({ keepsEmpty: isComplete });
     }
+    if (this.#rest !== undefined)
+      throw withProgress(
+        new CheckFailed(this.#rest),
+        signal,
+        `${path} has all ${counted(this.written, 'ready message')}: keep it. Dump the queue again when the others are ready.`,
+        { written: this.written, removed: this.removed },
+      );
   }
 
   async #checkType(): Promise<void> {
@@ -163,6 +174,7 @@ export class Dump {
       note(
         `Warning: queue "${queue}" has ${counted(consumers, 'consumer')}. The dump lacks the messages that they take or hold.`,
       );
+    await this.#checkWithheld(consumers === 0 && this.#request.removes && ready < limit);
     // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
     const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer(definition));
     const count = Math.min(ready, limit);
@@ -175,6 +187,19 @@ export class Dump {
       await this.#warn(`${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`, { asks });
     }
     return reader.read(count, { polls });
+  }
+
+  /** Whoever empties a queue into a file may delete it next, so that dump must not succeed while messages stay. */
+  async #checkWithheld(shouldEmpty: boolean): Promise<void> {
+    if (this.#type !== 'quorum') return;
+    const { vhost, queue } = this.#request;
+    const { cluster, signal, note } = this.#context;
+    const counts = await getQueueCounts(cluster.api, vhost, queue);
+    const [withheld] = await findWithheld(cluster.api, vhost, [counts], (ms) => systemClock.sleep(ms, signal));
+    if (withheld === undefined) return;
+    const text = `the dump lacks what queue "${queue}" does not deliver now: ${withheldText(withheld)}`;
+    if (shouldEmpty) this.#rest = text;
+    else note(`Warning: ${text}.`);
   }
 
   async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, check: ReloadCheck, file: DumpFile | undefined) {

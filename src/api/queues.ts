@@ -164,20 +164,19 @@ export async function getQueue(api: ManagementApi, vhost: string, name: string):
 }
 
 /**
- * Returns the number of ready messages where `getQueue` has none. The list of all queues asks each leader, and
- * one hung queue blocks that list forever. After 5 s, falls back to the statistics, which may be old.
- * Undefined if the queue reports no count.
+ * Returns the message counts where `getQueue` has none. The list of all queues asks each leader, and one hung queue
+ * blocks that list forever. After 5 s, falls back to the statistics, which may be old. A count that the queue does not
+ * report is absent.
  */
-export async function countReadyMessages(api: ManagementApi, vhost: string, name: string): Promise<number | undefined> {
-  const columns = { columns: 'name,messages_ready' };
+export async function getQueueCounts(api: ManagementApi, vhost: string, name: string): Promise<Queue> {
+  const columns = { columns: 'name,messages,messages_ready,messages_unacknowledged' };
   const query = { ...columns, disable_stats: true, enable_queue_totals: true };
   try {
     const queues = expectList<Queue>(api, await api.request('GET', path`queues/${vhost}`, { query, deadline: 5000 }));
-    return queues.find((queue) => queue.name === name)?.messages_ready;
+    return queues.find((queue) => queue.name === name) ?? {};
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
-    const queue: Queue = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: columns }));
-    return queue.messages_ready;
+    return expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: columns }));
   }
 }
 

@@ -1,4 +1,4 @@
-import { countReadyMessages, deleteQueue, getQueue } from '../api/queues.js';
+import { deleteQueue, getQueue, getQueueCounts } from '../api/queues.js';
 import { hasLineBreak, mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
@@ -109,7 +109,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
     const { rabbitmq } = await this.version();
     const messages =
-      queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await countReadyMessages(api, vhost, name)));
+      queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await getQueueCounts(api, vhost, name)).messages_ready);
     try {
       await mapNotFound(fallBackIfForbidden(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
     } catch (error) {

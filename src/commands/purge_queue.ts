@@ -14,7 +14,7 @@ export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override readonly section = 'queues';
   static override summary = 'Removes all ready messages from a queue, or from all queues that match a pattern';
   static override description =
-    'The messages cannot be brought back. Clients stay connected, and unacknowledged messages stay. `describe-queue` shows how many messages there are, and `dump-messages` saves them to a file. --pattern with --dry-run lists the matches.';
+    'The messages cannot be brought back. Clients stay connected, and unacknowledged messages stay. A quorum queue also drops its delayed messages and waiting dead letters. `describe-queue` shows how many messages there are, and `dump-messages` saves them to a file. --pattern with --dry-run lists the matches.';
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
   static override needs: Needs = { via: 'http', tag: 'management' };

@@ -20,6 +20,7 @@ import {
 } from '../queues/quorum/policies.js';
 import { mergeDefinitions, type Settings } from '../queues/quorum/settings.js';
 import { readVhostPolicies, type VhostPolicies } from '../queues/rules/policy.js';
+import { countColumns } from '../queues/withheld-messages.js';
 import { andMore } from '../text/first-few.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { isOperatorPolicy, operatorPolicyOf } from './document.js';
@@ -184,7 +185,7 @@ async function judgeVhost(
     return { ...user, keys, limits, last, tighter, kept, losesRoute: old.deadLetters && !last.deadLetters };
   });
   const tightened = new Set(outcomes.flatMap(({ tighter }) => tighter));
-  const totals = { columns: 'name,state,messages_ready', disable_stats: true, enable_queue_totals: true };
+  const totals = { columns: `name,state,${countColumns}`, disable_stats: true, enable_queue_totals: true };
   const [counts, samples] = await Promise.all([
     tightened.size > 0 ? listInTime(api, vhost, totals) : undefined,
     tightened.has('max-length-bytes')

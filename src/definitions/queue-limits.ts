@@ -6,6 +6,7 @@ import { duration } from '../format/time-text.js';
 import type { Settings } from '../queues/quorum/settings.js';
 import { lengthLimitsOf } from '../queues/rules/room.js';
 import { isServing } from '../queues/shards.js';
+import { withheldIn } from '../queues/withheld-messages.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export const limitKeys = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'max-age'] as const;
@@ -59,8 +60,10 @@ export function lossAt(key: LimitKey, limits: Limits, queue: Queue, sample: Queu
   const limit = limits[key];
   const unknown = (text: string): Hit => ({ text, messages: undefined });
   if (queue.type === 'stream') return unknown(`${key} would delete the older segments, whose size is unknown`);
-  const ready = isServing(queue.state) ? queue.messages_ready : undefined;
-  if (ready === undefined) return unknown(`${key} gets tighter, and the number of messages is unknown`);
+  if (!isServing(queue.state) || queue.messages_ready === undefined)
+    return unknown(`${key} gets tighter, and the number of messages is unknown`);
+  // Withheld messages count against a limit, and are dropped like ready ones.
+  const ready = queue.messages_ready + withheldIn(queue);
   if (ready === 0) return undefined;
   const [all, verb] = [counted(ready, 'message'), limits.deadLetters ? 'dead-letter' : 'delete'];
   if (key === 'expires')

@@ -68,7 +68,13 @@ const firstOf = <T>(all: readonly T[], lines: (some: readonly T[]) => readonly s
 
 function countsText(queue: QueueDescription): string {
   const size = queue.message_bytes === null ? '' : ` (${formatBytes(queue.message_bytes)})`;
-  const parts = `: ${amount(queue.messages_ready)} ready, ${amount(queue.messages_unacknowledged)} unacknowledged`;
+  const others = [
+    [queue.messages_delayed, 'delayed'],
+    [queue.messages_dlx, 'dead-lettered but not confirmed by a target'],
+    [queue.messages_in_unknown_state, 'in an unknown state'],
+  ] as const;
+  const rest = others.map(([count, state]) => (count ? `, ${amount(count)} ${state}` : '')).join('');
+  const parts = `: ${amount(queue.messages_ready)} ready, ${amount(queue.messages_unacknowledged)} unacknowledged${rest}`;
   return `${amount(queue.messages)}${size}${queue.type === 'stream' ? '' : parts}`;
 }
 

@@ -16,6 +16,7 @@ import { skippedChecks } from '../health/take-health.js';
 import { typeOfQueue } from '../queues/quorum/convert.js';
 import { getDefinition } from '../queues/rules/delivery-limit.js';
 import { readVhostPolicies } from '../queues/rules/policy.js';
+import { countColumns, statesOf } from '../queues/withheld-messages.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { fetchMembers, numberOf } from '../watch/requests.js';
 import { describeConsumers } from './consumers.js';
@@ -63,6 +64,7 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
     members && gaps.read('health', () => askHealth(cluster, options, overview, members, scanned)),
   ]);
   const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
+  const withheld = countColumns.some((key) => count(key) === null) ? undefined : statesOf(queue);
   return {
     vhost,
     name,
@@ -76,6 +78,9 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
     messages: count('messages'),
     messages_ready: count('messages_ready'),
     messages_unacknowledged: count('messages_unacknowledged'),
+    messages_delayed: withheld?.delayed ?? null,
+    messages_dlx: withheld?.deadLetters ?? null,
+    messages_in_unknown_state: withheld?.unknown ?? null,
     message_bytes: count('message_bytes'),
     ...ratesOf(scanned, overview ?? {}, consumers ?? [], gaps),
     settings: explained?.settings ?? null,

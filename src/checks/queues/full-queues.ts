@@ -3,6 +3,7 @@
 import type { Queue } from '../../api/queues.js';
 import { asRecord, rateOf } from '../../api/shapes.js';
 import { hasLimit, lengthLimitsOf } from '../../queues/rules/room.js';
+import { withheldIn } from '../../queues/withheld-messages.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { totalOf } from '../facts/flows.js';
 import { formatNumber, joinTexts, type Outcome, outcome, queueName, queueSubjects } from '../finding.js';
@@ -35,7 +36,7 @@ export function rejectsExcess(queue: Queue, version: string): boolean {
 export function asFull(queue: Queue, version: string): readonly FullQueue[] {
   if (!rejectsExcess(queue, version)) return [];
   const limits = lengthLimitsOf(queue, asRecord(queue.effective_policy_definition), version);
-  const [ready, bytes] = [totalOf(queue, 'messages_ready'), totalOf(queue, 'message_bytes_ready')];
+  const [ready, bytes] = [totalOf(queue, 'messages_ready') + withheldIn(queue), totalOf(queue, 'message_bytes_ready')];
   const [published = 0, delivered = 0] = ['publish', 'deliver_get'].map((name) => rateOf(queue.message_stats, name));
   const overflows = published > 1.2 * delivered + Math.max(0, rateOf(queue, 'messages') ?? 0);
   const fillings = [

@@ -5,6 +5,7 @@ import type { Queue } from '../../api/queues.js';
 import { asRecord, expectObject } from '../../api/shapes.js';
 import { NotFound } from '../../errors.js';
 import { deadLetterRoute } from '../../queues/rules/policy.js';
+import { countColumns, withheldIn } from '../../queues/withheld-messages.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { samplesOf, totalOf } from '../facts/flows.js';
 import { askEach } from '../facts/node-queries.js';
@@ -16,11 +17,8 @@ export const heldColumns = ['messages_ready', 'messages_dlx', 'messages_delayed'
 const mostMeasured = 20;
 const seconds = 30;
 
-/** The messages that are neither ready nor unacknowledged, nor waiting for a delayed retry. */
-export const heldIn = (queue: Queue): number =>
-  queue.messages_ready === undefined || queue.messages_unacknowledged === undefined
-    ? 0
-    : totalOf(queue, 'messages') - totalOf(queue, 'messages_ready', 'messages_unacknowledged', 'messages_delayed');
+/** The withheld messages that are not merely delayed. */
+export const heldIn = (queue: Queue): number => withheldIn(queue) - totalOf(queue, 'messages_delayed');
 
 /** Reports the suspects whose remainder has lasted. Dead letters that are on their way do not count. */
 export async function judgeHeld(api: ManagementApi, suspects: readonly Queue[]): Promise<Outcome> {
@@ -52,10 +50,9 @@ const hasDeadLetters = (queue: Queue): boolean => totalOf(queue, 'messages_dlx')
 
 async function hasLasted(api: ManagementApi, queue: Queue): Promise<boolean> {
   const { vhost = '/', name = '' } = queue;
-  const counts = ['messages', 'messages_ready', 'messages_unacknowledged'];
-  const query = { lengths_age: seconds, lengths_incr: 5, columns: counts.map((one) => `${one}_details`).join() };
+  const query = { lengths_age: seconds, lengths_incr: 5, columns: countColumns.map((one) => `${one}_details`).join() };
   const recent = expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
-  const [all = [], ...parts] = counts.map((count) => samplesOf(recent, count));
+  const [all = [], ...parts] = countColumns.map((count) => samplesOf(recent, count));
   const delayed = totalOf(queue, 'messages_delayed');
   const newestFirst = all.map(({ sample }, at) =>
     parts.reduce((rest, part) => rest - (part[at]?.sample ?? 0), sample - delayed),

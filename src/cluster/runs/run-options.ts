@@ -45,6 +45,7 @@ export const overrides = {
   'other-users': 'continue even if the target has users of the same name, which keep their passwords',
   'target-clients': 'continue even if clients use the virtual host on the target already; the move disconnects them',
   'target-changes': 'continue even if copied policies, bindings or limits change what the target has of its own',
+  'withheld-messages': 'continue even if delayed messages or waiting dead letters stay on the source',
   'stopped-links': 'continue even if shovels and upstreams of other virtual hosts will stop',
   'reset-subscriptions': 'continue even if the subscriptions of MQTT 5 sessions get the default options',
 } as const;

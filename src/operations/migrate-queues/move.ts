@@ -1,6 +1,9 @@
+import { listQueues } from '../../api/queues.js';
 import { joinNames } from '../../checks/finding.js';
-import { TimedOut } from '../../errors.js';
+import { asUnknown, TimedOut } from '../../errors.js';
+import { countColumns, findWithheld } from '../../queues/withheld-messages.js';
 import { localUri, progressText } from '../../runs/steps/shovels.js';
+import { withheldBlockers } from '../../runs/vhosts/withheld-findings.js';
 import { commandToType } from '../../text/advice.js';
 import { admitOnly } from './federated.js';
 import { type MigrationRun, sum } from './migration-run.js';
@@ -109,12 +112,20 @@ export async function moveMessages(
       throw new TimedOut(`messages still arrive in ${joinNames([...refilled])}`, { hint, cause });
     }
     const stuck = sourcesOf(running());
+    const withheld = await findWithheldOf(run, route.from, stuck).catch(asUnknown);
+    const [obstacle] = withheldBlockers(route.from, withheld ?? []);
+    if (obstacle !== undefined) throw new TimedOut(obstacle.problem, { hint: obstacle.advice, cause });
     const hint = `An alarm or a full target queue stops a shovel; the broker's log has the reason. A federation link or static shovel can also keep the source filled. Check: ${commandToType('health')}`;
     throw new TimedOut(`messages do not leave ${joinNames(stuck) || route.from}: ${cause.message}`, {
       hint: hint + copiedLimits(run),
       cause,
     });
   }
+}
+
+async function findWithheldOf({ api }: MigrationRun, vhost: string, names: readonly string[]) {
+  const queues = (await listQueues(api, vhost, countColumns)).filter(({ name = '' }) => names.includes(name));
+  return findWithheld(api, vhost, queues);
 }
 
 /** A change of the original policy no longer reaches a converted queue. */

@@ -33,7 +33,7 @@ import { messagesText, speedText, vhostLines } from './plan/report.js';
 import { referenceSpeed, totalOf } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
 import { convertedQueues, planVhost } from './plan/vhost-plan.js';
-import { pendingDeadLetters } from './plan/window-checks.js';
+import { withheldFindings } from './plan/window-checks.js';
 import { awaitsFinish, connectedClientLines, unfinishedError } from './status.js';
 
 interface Planned {
@@ -219,7 +219,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
     ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('access', bufferPolicyFindings(survey, vhost), '')),
-    ...pendingDeadLetters(queues).map((found) => ({ ...found, check: 'queues' })),
+    ...survey.vhosts.flatMap((vhost) => toVerdicts('queues', withheldFindings(vhost, new Set(moved)), '')),
     ...about('access', 'warning', strangers, `users of ${from} have no permissions in ${to}`),
     ...about(
       'links',

@@ -5,6 +5,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listQueues } from '../../api/queues.js';
 import { isFound, mapMissingRoute } from '../../api/refusals.js';
 import { getUser, whoAmI } from '../../api/users.js';
+import { systemClock } from '../../async/clock.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
@@ -13,6 +14,7 @@ import { duration } from '../../format/time-text.js';
 import { visiblePermissions } from '../../queues/rules/entrance.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn, hasLimit } from '../../queues/rules/room.js';
+import { findWithheld, withheldText } from '../../queues/withheld-messages.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { nearest } from '../../text/nearest.js';
 import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
@@ -56,6 +58,19 @@ export function checkQueue(queue: QueueFacts): readonly RunFinding[] {
   const problem = unfitness(queue);
   if (problem !== undefined) return [blocker(problem)];
   return queue.counts ? [] : [blocker(`queue ${queue.name} does not answer`, `Check: ${commandToType('health')}`)];
+}
+
+/** Warns of the messages that the source does not deliver now. They stay in it. */
+export async function checkWithheld(
+  api: ManagementApi,
+  vhost: string,
+  source: QueueFacts,
+): Promise<readonly RunFinding[]> {
+  return (await findWithheld(api, vhost, [source.definition], systemClock.sleep)).map((withheld) => ({
+    level: 'warning',
+    problem: `only ready messages move, so queue ${source.name} keeps ${withheldText(withheld)}`,
+    advice: 'Repeat the move when they are ready.',
+  }));
 }
 
 /** Warns if a target can delete messages after they have arrived. */

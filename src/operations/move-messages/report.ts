@@ -1,5 +1,6 @@
 import { counted } from '../../format/prose.js';
 import { hasLimit, roomIn } from '../../queues/rules/room.js';
+import { withheldIn } from '../../queues/withheld-messages.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { commandToType } from '../../text/advice.js';
 import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
@@ -30,12 +31,15 @@ export async function reportArrival(run: MoveRun): Promise<ClosingWords> {
   const exact = !(isEstimate || mayHaveRefused) || (surplus === 0 && arrived >= moved);
   const [target, has] = to === undefined ? ['The origins', 'have'] : [to, 'has'];
   const { staying = [] } = run.planned;
+  const withheld = withheldIn(queues[0]?.definition ?? {});
   const lines = [
     ...queues.map((queue) => `${queue.name}: ${run.before(queue.name)} before, ${queue.counts.messages} now`),
     ...queues
       .slice(1)
       .map((queue) => !queue.refuses && roomIn(queue, run.planned.meanBytes) === 0 && dropText(queue.name)),
     run.left > 0 && `${counted(run.left, 'planned message')} could no longer be taken from ${name}.`,
+    withheld > 0 &&
+      `${name} keeps ${counted(withheld, 'message')} that it does not deliver now, such as delayed ones. Repeat the move when they are ready.`,
     surplus > 0 &&
       `${name} has ${counted(surplus, 'more message')} than expected. Clients may have published or rejected messages meanwhile, or a full or stopped target may have refused some.`,
     arrived < moved &&

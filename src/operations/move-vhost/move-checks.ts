@@ -147,7 +147,7 @@ export function leftoverVerdicts(
   );
 }
 
-export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {
+export function messageVerdicts(survey: MoveSurvey, withheld: readonly RunFinding[] = []): readonly Verdict[] {
   const { options, ours, theirs, target } = survey;
   const filled = target.queues.filter((queue) => isCopied(queue) && queue.counts?.messages);
   // A run that has lost its lock has left these.
@@ -159,7 +159,7 @@ export function messageVerdicts(survey: MoveSurvey): readonly Verdict[] {
       [...risks(survey), ...targetRisks(survey, survey.seconds)],
       'no message is lost during the downtime',
     ),
-    ...toVerdicts('left-behind', [...leftBehind(survey), ...outsideLinks(survey)], 'nothing stays behind'),
+    ...toVerdicts('left-behind', [...withheld, ...leftBehind(survey), ...outsideLinks(survey)], 'nothing stays behind'),
   ];
 }
 

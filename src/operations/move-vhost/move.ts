@@ -5,6 +5,7 @@ import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { hashExchangeType } from '../../queues/shards.js';
+import { withheldIn } from '../../queues/withheld-messages.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import type { MovedMessages } from '../../runs/records/event.js';
 import { loadFlowNotes, saveFlowNotes } from '../../runs/steps/application-notes.js';
@@ -29,12 +30,14 @@ import { noteRehearsal, noteServed } from './standing.js';
 import { targetVerdicts } from './target-checks.js';
 import { duplicatesText, nextSteps, stayingText } from './texts.js';
 import { type Count, countQueues, keepLeases, silenceOf, Transfer } from './transfer.js';
+import { WithheldWatch } from './withheld.js';
 
 export class Move {
   readonly #options: MoveOptions;
   readonly #transfer: Transfer;
   /** An earlier process has moved messages, and has not counted them. */
   readonly #isResumed: boolean;
+  readonly #withheld: WithheldWatch;
   #broker: Broker;
   #hasOrderedRings = false;
   #handedOver: readonly string[] = [];
@@ -50,7 +53,9 @@ export class Move {
     this.#options = moveOptionsOf(source.engine.plan.options);
     this.#broker = { version: target.version };
     this.#isResumed = source.record.counted !== undefined;
+    this.#withheld = new WithheldWatch(source, this.#options);
     this.#transfer = new Transfer(source, target, {
+      judgeWithheld: (queues) => this.#withheld.judge(queues),
       selects: (queue) => isMoved(queue, this.#broker),
       declare: (names) => this.#declareMissing(names),
       beforeMoving: async (counts) => {
@@ -191,7 +196,9 @@ export class Move {
     let counts: readonly Count[] = [];
     await target.wait(async () => {
       counts = await countQueues(target, (queue) => isMoved(queue, this.#broker));
-      const filled = counts.filter(({ queue, ready }) => ready && known.has(queue.name)).map(({ queue }) => queue);
+      const filled = counts.flatMap(({ queue, ready }) =>
+        (ready || withheldIn(queue.definition)) && known.has(queue.name) ? queue : [],
+      );
       refuseBlockers(
         source,
         leftoverVerdicts(this.#options, filled, target.record.hasRest ? target.record : target.record.earlier),
@@ -274,6 +281,7 @@ export class Move {
         ...nextSteps(source.engine.plan),
         await faultOf(source.engine, target.cluster, to),
         stayingText(source.engine.plan),
+        this.#withheld.closingText(),
         `${from} stays closed, and keeps its definitions. To go back: ${moveCommand(target, source)}`,
       ),
       moved,

@@ -4,7 +4,7 @@ import { listQueues } from '../../api/queues.js';
 import { noSuchVhost } from '../../api/refusals.js';
 import { whoAmI } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { ClusterState } from '../../cluster/runs/state-name.js';
 import { openingCommand } from '../../cluster/runs/vhost-moves.js';
@@ -34,6 +34,7 @@ import { isStillClosed, readRecords } from './record.js';
 import { recordSizeVerdicts } from './record-size.js';
 import { lanes } from './side.js';
 import { targetVerdicts } from './target-checks.js';
+import { withheldFindings } from './withheld.js';
 
 /** Reads both clusters, and judges the move. Throws UsageError if they are one, and DataError without the virtual host. */
 export async function planMove(
@@ -72,13 +73,15 @@ export async function planMove(
   const survey: MoveSurvey = { ...judged, parameters, theirParameters, ours, theirs, moving, bytes, seconds };
   const isRest = ours.record?.opened === true && !definitionsOnly;
   const held = await readBlockingLock(other, clusterLock);
+  const withheld = await withheldFindings(cluster.api, options, moving, signal);
   const verdicts: Verdict[] = [
     ...(held ? [{ check: 'lock', level: 'blocker', problem: `on ${to}, ${lockedBy(held).message}` } as const] : []),
     ...standingVerdicts(survey, isRest),
     ...(await clusterVerdicts(survey, signal)),
     ...(await recordSizeVerdicts(survey)),
     ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
-    ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey)), ...messageVerdicts(survey)]),
+    ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey))]),
+    ...(isRest ? toVerdicts('left-behind', withheld, '') : messageVerdicts(survey, withheld)),
   ];
   const whole: ClusterState[] = ['copy-definitions', 'lock-out', 'move', 'let-in', 'last-messages'];
   const isDone = messages === 0 && ours.record?.ended === true && theirs.record === undefined;

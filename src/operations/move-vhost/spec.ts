@@ -21,7 +21,7 @@ export const vhostMoveStates = [
 
 export const vhostMoveOverrides: DeclaredOverrides = {
   ...allowing('lost-replicas', 'other-users', 'target-clients', 'small-disk', 'moved-keys'),
-  ...allowing('target-changes', 'stopped-links', 'reset-subscriptions'),
+  ...allowing('target-changes', 'stopped-links', 'withheld-messages', 'reset-subscriptions'),
   ...allowing('shortfall', 'lost-changes', 'silent-clients'),
   'refused-clients': 'continue even if the target refuses clients or definitions; a refused queue keeps its messages',
   'queued-messages': 'continue even if the queues of the target have messages already',

@@ -11,6 +11,7 @@ import { type QueueFacts, type QueuesByName, readQueueFacts } from '../../queues
 import { hasLimit } from '../../queues/rules/room.js';
 import { isServing } from '../../queues/shards.js';
 import { hasSingleConsumer } from '../../queues/single-consumer.js';
+import { withheldIn } from '../../queues/withheld-messages.js';
 import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { isOfMajority } from '../../runs/nodes/majority-side.js';
 import { commandInCluster } from '../../text/advice.js';
@@ -60,6 +61,8 @@ interface TransferSteps {
   readonly declare: (names: ReadonlySet<string>) => Promise<void>;
   /** Called in each round before a message moves. */
   readonly beforeMoving: (counts: readonly Count[]) => Promise<void>;
+  /** Called when no message is ready. Names the queues whose withheld messages may stay, or gives a reason to wait. */
+  readonly judgeWithheld?: (queues: readonly QueueFacts[]) => Promise<ReadonlySet<string> | string>;
 }
 
 interface Attempt {
@@ -91,7 +94,7 @@ export class Transfer {
 
   /**
    * Ends when two rounds in a row find nothing. A quorum queue does not show over AMQP what it holds for a lost consumer
-   * or as dead letters, so with `settles` its published count must be 0 too, which takes seconds.
+   * or withholds, so with `settles` its published count must be 0 too, which takes seconds.
    */
   async untilEmpty({ settles = false, timeout = this.from.position.timeout } = {}): Promise<void> {
     const { from, to } = this;
@@ -149,10 +152,14 @@ export class Transfer {
       return from
         .close()
         .then(() => `these queues on ${from.name} still have a consumer or unacknowledged messages: ${namesOf(held)}`);
+    const staying = await this.steps.judgeWithheld?.(counts.map(({ queue }) => queue));
+    if (typeof staying === 'string') return staying;
     const quorum = counts.filter(({ queue }) => queue.type === 'quorum');
     const listsLate = hasFeature(from.version, 'user_connections_listed_sooner');
     if (settledAt === undefined || (quorum.length === 0 && !listsLate)) return true;
-    const reporting = quorum.filter(({ queue }) => queue.counts?.messages !== 0);
+    const reporting = quorum.filter(
+      ({ queue }) => queue.counts?.messages !== (staying?.has(queue.name) ? withheldIn(queue.definition) : 0),
+    );
     if (reporting.length > 0) return `these queues on ${from.name} still report messages: ${namesOf(reporting)}`;
     if (from.engine.clock.now() < settledAt) return `the statistics of ${from.name} are not current yet`;
     // Only now does the list have a client that LDAP or a token has let in at the last moment.

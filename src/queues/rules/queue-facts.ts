@@ -6,6 +6,7 @@ import { CliError, Interrupted, TimedOut } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
 import { isServing } from '../shards.js';
+import { countColumns } from '../withheld-messages.js';
 import { deliveryLimitOf } from './delivery-limit.js';
 import { deadLetterRoute, limitOf, policyDefinitionOf, readVhostPolicies } from './policy.js';
 import { hasLimit, type LengthLimits, lengthLimitsOf, refusesExcess } from './room.js';
@@ -121,7 +122,7 @@ async function readByName(api: ManagementApi, vhost: string, names: readonly str
 
 const columns = [
   ...['type', 'durable', 'auto_delete', 'exclusive', 'arguments', 'policy'],
-  ...['state', 'messages', 'messages_ready'],
+  ...['state', ...countColumns],
 ];
 
 /** True if the queue's room is computed from figures that are seconds old. */

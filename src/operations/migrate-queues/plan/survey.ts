@@ -17,6 +17,7 @@ import { listPolicies } from '../../../api/policies.js';
 import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
 import { whoAmI } from '../../../api/users.js';
 import { checkVhost, defaultQueueTypeOf, listVhosts, type Vhost } from '../../../api/vhosts.js';
+import { systemClock } from '../../../async/clock.js';
 import { collectItems } from '../../../async/items.js';
 import { askEach } from '../../../checks/facts/node-queries.js';
 import { loggedFeatures } from '../../../checks/features/features.js';
@@ -27,6 +28,7 @@ import type { Cluster } from '../../../cluster/cluster.js';
 import type { VhostObjects } from '../../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
 import { type Routes, readRoutes } from '../../../queues/rules/routes.js';
+import { countColumns, findWithheld, type Withheld } from '../../../queues/withheld-messages.js';
 import { dropsWhileKeptOut, entersAs } from '../../../runs/vhosts/link-uris.js';
 import { figuresByTool } from '../../../status/node-figures.js';
 import { hasFeature } from '../../../versions/capabilities.js';
@@ -73,6 +75,7 @@ export interface NodeSettings {
 }
 
 export interface VhostSurvey extends VhostObjects {
+  readonly withheld?: readonly Withheld[];
   readonly name: string;
   readonly defaultQueueType: string | undefined;
   readonly permissions: readonly Permission[];
@@ -221,7 +224,8 @@ async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: bool
     readRoutes(api, name),
   ]);
   const defaultQueueType = defaultQueueTypeOf(vhost);
-  return { name, defaultQueueType, queues, policies, operatorPolicies, permissions, consumers, routes };
+  const withheld = await findWithheld(api, name, queues, hasStatistics ? systemClock.sleep : undefined);
+  return { name, defaultQueueType, queues, withheld, policies, operatorPolicies, permissions, consumers, routes };
 }
 
 /** Definitions and counts are current. The statistics, which are seconds old, add sizes, mirrors and policy names. */
@@ -235,9 +239,7 @@ async function readQueues(api: ManagementApi, vhost: string, hasStatistics: bool
       'exclusive',
       'arguments',
       'policy',
-      'messages',
-      'messages_ready',
-      'messages_unacknowledged',
+      ...countColumns,
       'state',
     ]),
     hasStatistics ? listQueues(api, vhost, slow) : [],

@@ -5,6 +5,7 @@ import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
 import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
 import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { about, advisingSelection, finding } from '../../../runs/vhosts/findings.js';
+import { isDueSoon, withheldBlockers, withheldList } from '../../../runs/vhosts/withheld-findings.js';
 import { commandToType } from '../../../text/advice.js';
 import { fallsIntoGap } from './kept-queues.js';
 import { isTemporary } from './record.js';
@@ -36,7 +37,7 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
       'the holding queues of another migration exist',
       `To inspect it: ${commandToType('migrate-queues status')}`,
     ),
-    ...pendingDeadLetters(vhost.queues.filter(({ name = '' }) => held.has(name))),
+    ...withheldFindings(vhost, held),
     ...(converted.length === 0 ? [] : lockOutLosses(vhost, held, plan.seconds, version)),
     ...finding(
       isTight(limit, vhost.queues.length),
@@ -46,17 +47,19 @@ export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: str
   ];
 }
 
-/** With at-least-once dead-lettering, a quorum queue counts a dead letter until its target confirms it. */
-export const pendingDeadLetters = (queues: readonly Queue[]): readonly RunFinding[] =>
-  about(
-    'blocker',
-    queues.filter(
-      ({ type, messages, messages_ready: ready, messages_unacknowledged: unacknowledged }) =>
-        type === 'quorum' && Number(messages) > Number(ready) + Number(unacknowledged),
+/** Judges the messages that the `moved` queues do not deliver now. */
+export function withheldFindings(vhost: VhostSurvey, moved: ReadonlySet<unknown>): readonly RunFinding[] {
+  const withheld = (vhost.withheld ?? []).filter(({ name }) => moved.has(name));
+  const soon = withheld.filter(isDueSoon);
+  return [
+    ...withheldBlockers(vhost.name, withheld),
+    ...finding(
+      soon.length > 0,
+      'warning',
+      `the run waits until delayed messages are due, which lengthens the downtime: ${withheldList(soon)}`,
     ),
-    'dead letters wait for their target, and cannot be moved from',
-    'Declare the dead letter exchange, and bind a queue with room to it. The broker tries again within 3 minutes.',
-  );
+  ];
+}
 
 /** The lock-out disconnects the consumers of all queues, and a shovel that stops is such a consumer too. */
 function lockOutLosses(
