@@ -1,3 +1,4 @@
+import { whyIgnored } from '../queues/rules/ignored-settings.js';
 import type { Policy } from '../api/policies.js';
 import type { Queue } from '../api/queues.js';
 import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.js';
@@ -18,6 +19,8 @@ export interface Source {
 export interface Setting extends Source {
   readonly key: string;
   readonly overrides: readonly Source[];
+  /** Why RabbitMQ ignores the first of `overrides`. `value` is then what it uses instead, or null for none. */
+  readonly ignored_because: string | null;
 }
 
 /** Says where each setting of a queue comes from, and why the other policies whose patterns match do not apply. */
@@ -65,13 +68,21 @@ export function explainSettings(queue: Queue, all: VhostPolicies, version: strin
       .toSorted((one, other) => Number(other.value === merged[key]) - Number(one.value === merged[key]));
     const isFirst = policyWins(key, merged[key], value, type, version);
     const [winner, ...overrides] = isFirst ? [...ofPolicies, ...argument] : [...argument, ...ofPolicies];
-    return winner === undefined ? [] : [{ key, ...winner, overrides }];
+    return winner === undefined ? [] : [{ key, ...winner, overrides, ignored_because: null }];
+  });
+  const values = Object.fromEntries(given.map(({ key, value }) => [key, value]));
+  const effective = given.map((setting): Setting => {
+    const { key, value, origin, policy, overrides } = setting;
+    const ignored = whyIgnored(key, values, type, version);
+    if (ignored === undefined) return setting;
+    const all = [{ value, origin, policy }, ...overrides];
+    return { key, value: ignored.value, origin: 'default', policy: null, overrides: all, ignored_because: ignored.reason };
   });
   const implied = Object.entries(defaults)
     .filter(([key, value]) => value !== undefined && !keys.has(key))
-    .map(([key, value]): Setting => ({ key, value, origin: 'default', policy: null, overrides: [] }));
+    .map(([key, value]): Setting => ({ key, value, origin: 'default', policy: null, overrides: [], ignored_because: null }));
   return {
-    settings: [...given, ...implied].toSorted((one, other) => (one.key < other.key ? -1 : 1)),
+    settings: [...effective, ...implied].toSorted((one, other) => (one.key < other.key ? -1 : 1)),
     policies: [...user.rows, ...operator.rows],
   };
 }

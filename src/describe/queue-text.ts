@@ -93,14 +93,19 @@ const sourceName = ({ origin, policy }: Omit<Source, 'value'>): string =>
   `${origin.replace('_', ' ')}${policy === null ? '' : ` ${shownName(policy)}`}`;
 
 function settingLines(settings: readonly Setting[], paint: Paint): readonly string[] {
-  const pairs = settings.map(({ key, value }) => `${shownName(key)} = ${valueText(value)}`);
+  const pairs = settings.map(({ key, value }) => `${shownName(key)} = ${value === null ? 'none' : valueText(value)}`);
   const width = Math.max(...pairs.map(displayWidth).filter((one) => one <= 38), 0);
   return settings.flatMap((setting, at) => {
     const pair = pairs[at] ?? '';
     const meant = setting.key.startsWith('x-') ? intendedArgument(setting.key) : undefined;
     return [
       `${pair}${' '.repeat(Math.max(0, width - displayWidth(pair)))}  ${sourceName(setting)}`,
-      ...setting.overrides.map((one) => paint(`  overrides ${valueText(one.value)} of ${sourceName(one)}`, 'faint')),
+      ...setting.overrides.map((one, index) => {
+        const given = `${valueText(one.value)} of ${sourceName(one)}`;
+        return index === 0 && setting.ignored_because !== null
+          ? paint(`  RabbitMQ ignores ${given}: ${setting.ignored_because}`, 'warn')
+          : paint(`  overrides ${given}`, 'faint');
+      }),
       ...(meant === undefined ? [] : [paint(`  RabbitMQ does not know this argument. Was ${meant} meant?`, 'warn')]),
     ];
   });

@@ -225,6 +225,10 @@ export const features = {
   links_verify_tls_peers: { since: '3.13.0' },
   consumer_timeout_policy: { since: '3.12.0' },
   consumer_timeout_only_of_quorum: { since: '4.3.0' },
+  // rabbit_channel: with close_channel, a timeout closes the channel as before 4.3.
+  consumer_timeout_response: { since: '4.3.7' },
+  // deps/rabbit/Makefile: the default was 2047. No release note has this change.
+  channel_max_of_256: { since: '4.4.1' },
 
   // Queues and policies. Source: rabbit_quorum_queue and rabbit_policy.
   streams: { since: '3.9.0' },
@@ -247,6 +251,8 @@ export const features = {
   quorum_queue_ttl: { since: '3.8.10' },
   // Later, the lower of argument and policy applies.
   quorum_expires_of_policy_wins: { until: '4.0.0' },
+  // rabbit_queue_master_location_misc asked the argument first.
+  master_locator_of_policy_wins: { since: '4.0.0' },
   quorum_overflow: { since: '3.8.10' },
   quorum_message_ttl: { since: '3.10.0' },
   quorum_leader_locator: { since: '3.10.0' },

@@ -71,7 +71,7 @@ const description = single('json', {
   ...each(integer, 'messages messages_ready messages_unacknowledged'),
   ...each(integer, 'messages_delayed messages_dlx messages_in_unknown_state message_bytes'),
   ...each(number, 'publish_rate deliver_rate ack_rate redeliver_rate'),
-  settings: objects({ key: text, ...source, overrides: objects(source) }),
+  settings: objects({ key: text, ...source, overrides: objects(source), ignored_because: text }),
   policies: objects({ ...each(text, 'name kind'), priority: number, applies: boolean, reason: text }),
   bindings: objects({ ...each(text, 'source routing_key'), arguments: table }),
   dead_letters: object({ ...each(text, 'exchange routing_key outcome'), queues: texts }),

@@ -157,12 +157,12 @@ function fateOfPriorities(version: string): Fate {
     : { effect: 'blocks', reason: 'quorum queues have no priorities before 4.0.0' };
 }
 
-/** Merges a policy and an operator policy like the broker: the smaller limit counts, otherwise the operator's value. */
+/** Merges a policy and an operator policy like the broker: the stricter limit counts, otherwise the operator's value. */
 export function mergeDefinitions(policy: Settings = {}, operator: Settings = {}): Settings {
   const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value));
   const stays = (key: string) =>
-    key === 'target-group-size'
+    ['target-group-size', 'delayed-retry-min'].includes(key)
       ? Number(policy[key]) > Number(operator[key])
-      : limit(policy[key]) < limit(operator[key]);
+      : key !== 'queue-version' && limit(policy[key]) < limit(operator[key]);
   return { ...policy, ...Object.fromEntries(Object.entries(operator).filter(([key]) => !stays(key))) };
 }

@@ -43,9 +43,10 @@ export function deadLetterRoute(args: Settings = {}, policy: Settings = {}) {
   return { exchange: read('exchange'), routingKey: read('routing-key') };
 }
 
-/** Whether a policy outranks an argument: the calls of args_policy_lookup in each queue type (3.12.13 to 4.3.5). */
+/** Whether a policy outranks an argument: the calls of args_policy_lookup in each queue type (3.12.13 to 4.4.2). */
 export function policyWins(key: string, policy: unknown, argument: unknown, type: string, version: string): boolean {
   const limit = (value: unknown) => (Number(value) < 0 ? Number.POSITIVE_INFINITY : Number(value));
+  if (key === 'queue-master-locator') return hasFeature(version, 'master_locator_of_policy_wins');
   if (/-locator$|^member-placement-tag$/.test(key)) return true;
   if (type === 'stream' && key !== 'consumer-timeout') return true;
   if (type === 'quorum' && ['overflow', 'delayed-retry-type'].includes(key)) return true;
