@@ -27,6 +27,8 @@ const withOwnProcess = [
   'test/release/**/*.test.ts',
   'test/ssh/**/*.test.ts',
   'test/machines/**/*.test.ts',
+  'test/checks/preflight/versions.test.ts',
+  'test/operations/trial.test.ts',
   ...['amqp', 'api', 'cli', 'doctor', 'operations', 'runs'].flatMap((folder) =>
     testsIn(`test/${folder}`).filter((file) => /\b(vi|process)\./.test(readFileSync(file, 'utf8'))),
   ),

@@ -1,10 +1,10 @@
-import { whyIgnored } from '../queues/rules/ignored-settings.js';
 import type { Policy } from '../api/policies.js';
 import type { Queue } from '../api/queues.js';
 import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.js';
 import { currentPolicy, withDefaults } from '../queues/quorum/policies.js';
 import { mergeDefinitions } from '../queues/quorum/settings.js';
 import { deliveryLimitOf } from '../queues/rules/delivery-limit.js';
+import { whyIgnored } from '../queues/rules/ignored-settings.js';
 import { policyWins, type VhostPolicies } from '../queues/rules/policy.js';
 import { policyKeys } from '../versions/refusals/accepted-keys.js';
 import type { Gaps } from './gaps.js';
@@ -76,11 +76,27 @@ export function explainSettings(queue: Queue, all: VhostPolicies, version: strin
     const ignored = whyIgnored(key, values, type, version);
     if (ignored === undefined) return setting;
     const all = [{ value, origin, policy }, ...overrides];
-    return { key, value: ignored.value, origin: 'default', policy: null, overrides: all, ignored_because: ignored.reason };
+    return {
+      key,
+      value: ignored.value,
+      origin: 'default',
+      policy: null,
+      overrides: all,
+      ignored_because: ignored.reason,
+    };
   });
   const implied = Object.entries(defaults)
     .filter(([key, value]) => value !== undefined && !keys.has(key))
-    .map(([key, value]): Setting => ({ key, value, origin: 'default', policy: null, overrides: [], ignored_because: null }));
+    .map(
+      ([key, value]): Setting => ({
+        key,
+        value,
+        origin: 'default',
+        policy: null,
+        overrides: [],
+        ignored_because: null,
+      }),
+    );
   return {
     settings: [...effective, ...implied].toSorted((one, other) => (one.key < other.key ? -1 : 1)),
     policies: [...user.rows, ...operator.rows],

@@ -203,6 +203,8 @@ export const features = {
   limit_of_global_parameters: { since: '4.4.1' },
   direct_uris_only_for_administrators: { since: ['4.3.8', '4.4.1'] },
   shovels_drop_oversized_messages: { since: '4.4.1' },
+  // rabbit_stream_queue, rabbit_policies: MIN_STREAM_MAX_SEGMENT_SIZE.
+  least_segment_size: { since: ['4.3.8', '4.4.1'] },
 
   // Users and permissions. Source: rabbit_password and rabbit_auth_backend_internal.
   pbkdf2_passwords: { since: '4.4.0' },

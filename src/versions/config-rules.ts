@@ -93,6 +93,29 @@ export const configDefaults: readonly ConfigDefault[] = [
       'To accept them, add {rabbitmq_auth_backend_oauth2, [{require_exp, false}]} to advanced.config. Set auth_oauth2.require_exp = false only after the upgrade: the running version does not boot with it',
     source: 'rabbit_auth_backend_oauth2.erl of v4.2.9',
   },
+  {
+    ...stricterHttpSpan,
+    plugin: 'rabbitmq_mqtt',
+    key: /^(rabbitmq_)?mqtt\.max_topic_filters_per_packet$/,
+    problem:
+      'an MQTT packet may have at most 512 topic filters (mqtt.max_topic_filters_per_packet) and 512 user properties (mqtt.max_user_properties_per_packet)',
+    source: 'schemas of v4.3.8 and v4.4.1',
+  },
+  {
+    since: '4.4.2',
+    plugin: 'rabbitmq_stomp',
+    key: /^(rabbitmq_)?stomp\.max_prefetch_count$/,
+    problem: 'a STOMP subscription with a prefetch-count above 4,000 will be refused (stomp.max_prefetch_count)',
+    source: 'rabbit_stomp_processor.erl of v4.4.2',
+  },
+  {
+    since: '4.4.2',
+    plugin: 'rabbitmq_auth_backend_http',
+    key: /^(auth_http|rabbitmq_auth_backend_http)\.max_get_query_size$/,
+    problem:
+      'with auth_http.http_method = get, a login or access whose query exceeds 8,192 bytes will be refused (auth_http.max_get_query_size)',
+    source: 'rabbit_auth_backend_http.erl of v4.4.2',
+  },
 ];
 
 /** Whether a size from rabbitmq.conf (`4096`, `4KB`) is below `limit` bytes. 0 means unlimited. */
@@ -145,7 +168,8 @@ const changes: readonly PluginChange[] = [
     ends: true,
     problem: 'keeps its messages in Mnesia, which was removed',
     separator: '. ',
-    advice: 'Wait until the delayed messages have reached their queues, then disable the plugin',
+    advice:
+      'Wait until the delayed messages have reached their queues, then disable the plugin. From 4.4 on, a quorum queue can replace it: it delays a message until the time in its header x-opt-delivery-time, in ms since 1970',
     source: 'release notes 4.3.0, server#11304',
   },
   {
@@ -207,7 +231,7 @@ const changes: readonly PluginChange[] = [
 
 /**
  * Plugins shipped in RabbitMQ's packages, and their dependencies. Source: plugins.mk and deps/ of the tags v3.12.14 to
- * v4.3.5.
+ * v4.4.2.
  */
 export const shippedPlugins: ReadonlySet<string> = new Set([
   ...['rabbitmq_amqp1_0', 'rabbitmq_amqp_client', 'amqp10_client', 'amqp_client', 'oauth2_client'],

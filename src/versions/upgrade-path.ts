@@ -1,4 +1,4 @@
-import { compareVersions, isAtLeast, seriesOf } from './capabilities.js';
+import { compareVersions, gainsFeature, hasFeature, isAtLeast, seriesOf } from './capabilities.js';
 
 export type PathVerdict =
   /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
@@ -39,7 +39,7 @@ const hops: Readonly<Record<string, readonly string[]>> = {
 const newestSeries = Object.keys(hops).toSorted(compareVersions).at(-1) ?? '';
 
 /** The newest series on which rabbitctl has run. The tables know later ones only from their notes and source. */
-export const newestTestedSeries = '4.3';
+export const newestTestedSeries = '4.4';
 
 /** Whether an upgrade enters a series that the tables know, but on which rabbitctl has never run. */
 export const isUntestedHop = (from: string, to: string): boolean =>
@@ -49,8 +49,8 @@ export const isUntestedHop = (from: string, to: string): boolean =>
 export const isBeyondTables = (version: string): boolean => compareVersions(seriesOf(version), newestSeries) > 0;
 
 /**
- * Newest open-source patch of each series; later ones are accepted too. Source: the server's tags at v4.3.5 and the
- * website's oss-tags.json; release notes 4.3.8 and 4.4.1.
+ * Newest open-source patch of each series; later ones are accepted too. Source: the server's tags at v4.4.2 and the
+ * website's oss-tags.json.
  */
 const newestPatch: Readonly<Record<string, string>> = {
   '3.8': '3.8.35',
@@ -62,8 +62,8 @@ const newestPatch: Readonly<Record<string, string>> = {
   '4.0': '4.0.9',
   '4.1': '4.1.8',
   '4.2': '4.2.9',
-  '4.3': '4.3.8',
-  '4.4': '4.4.1',
+  '4.3': '4.3.9',
+  '4.4': '4.4.2',
 };
 
 /**
@@ -140,10 +140,13 @@ const crosses = (span: VersionSpan) => (from: string, to: string) => entersSpan(
 
 const isHop = (from: string, to: string, series: string): boolean => `${seriesOf(from)} ${seriesOf(to)}` === series;
 
+export const closeChannelAdvice =
+  'set consumer_timeout_response = close_channel in rabbitmq.conf. The running version does not boot with that key, so install it with --put';
+
 /** The changes that 4.3.8 and 4.4.1 share. */
 export const stricterHttpSpan: VersionSpan = { since: '4.3.8', until: '4.4.0', againSince: '4.4.1' };
 
-/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5, 4.3.8, 4.4.0, 4.4.1; server#11380, #15271, #17331. */
+/** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5, 4.3.8, 4.4.0, 4.4.1; server#11380, #15271, #17331; deps/rabbit/Makefile of v4.4.1. */
 const caveats: readonly UpgradeCaveat[] = [
   {
     applies: (from, to) => isHop(from, to, '3.12 3.13') && isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4'),
@@ -170,6 +173,10 @@ const caveats: readonly UpgradeCaveat[] = [
       "classic queues and streams no longer time out a stuck consumer. A quorum queue cancels that consumer instead of closing the consumer's channel",
   },
   {
+    applies: (from, to) => entersSpan({ since: '4.3.0' }, from, to) && hasFeature(to, 'consumer_timeout_response'),
+    message: `to have quorum queues close the channel of a stuck consumer as before, ${closeChannelAdvice}`,
+  },
+  {
     applies: crosses({ since: '4.3.6' }),
     message: 'a transaction may publish at most 10,000 messages (channel_tx_message_max)',
   },
@@ -187,6 +194,11 @@ const caveats: readonly UpgradeCaveat[] = [
     applies: crosses({ since: '4.4.1' }),
     message:
       'the definition of a policy may have at most 64 KiB (policies.max_definition_size), and a global parameter 128 KiB (runtime_parameters.global.max_value_size)',
+  },
+  {
+    applies: (from, to) => gainsFeature(from, to, 'channel_max_of_256'),
+    message:
+      'the default channel_max falls from 2,047 to 256. Unless rabbitmq.conf sets it, a connection cannot open more channels, and a client that insists on a higher limit cannot connect',
   },
   {
     applies: (from, to) => entersSpan({ since: '4.4.0' }, from, to) && !isAtLeast(from, '4.3.7'),

@@ -63,7 +63,7 @@ export const isDenied = (name: string, version: string): boolean =>
 
 /**
  * Returns the features of `deniedSince` that a version has but never lists as used, because they lack the callback
- * `is_feature_used`. Source: the attributes rabbit_deprecated_feature in v3.13.7 to v4.3.5.
+ * `is_feature_used`. Source: the attributes rabbit_deprecated_feature in v3.13.7 to v4.4.2.
  */
 export function unreportedFeatures(version: string): readonly string[] {
   if (!hasFeature(version, 'deprecated_features')) return ['classic_queue_mirroring', ...unreportedFeatures('3.13.0')];

@@ -54,7 +54,7 @@ const blockers = ({ findings }: Report) =>
 const unchecked = (report: Report) => report.not_checked.map(({ check }) => check);
 
 it.each([
-  ['3.13.7', '4.3', ['4.2.9', '4.3.8']],
+  ['3.13.7', '4.3', ['4.2.9', '4.3.9']],
   ['3.11.2', '4.1.3', ['3.11.28', '3.12.14', '3.13.7', '4.1.3']],
   ['4.3.99', '4.3', ['4.3.99']],
 ])('passes a ready cluster from %s to %s', async (from, to, stops) => {
@@ -183,7 +183,7 @@ describe('mirroring in several policies', () => {
     const [found] = report.findings;
     expect(blockers(report)).toEqual(['mirroring']);
     expect(found?.objects.map(({ name }) => name)).toEqual(['ha', 'ha', 'ha', 'orders']);
-    expect(found?.advice).toContain('rabbitctl rolling-upgrade --to 4.3.8 --via auto --migrate-queues --khepri plan');
+    expect(found?.advice).toContain('rabbitctl rolling-upgrade --to 4.3.9 --via auto --migrate-queues --khepri plan');
     expect(found?.advice).toMatch(/stay classic.*replies.*federation: events/);
   });
 
@@ -267,7 +267,7 @@ it('only reads, shortens long lists and escapes names', async () => {
       text += chunk;
     }));
   expect([code, text.includes('\x1b')]).toEqual([69, false]);
-  expect(text).toMatch(/Not checked.*With SSH.*rolling-upgrade --to 4\.3\.8 --via auto plan\n/s);
+  expect(text).toMatch(/Not checked.*With SSH.*rolling-upgrade --to 4\.3\.9 --via auto plan\n/s);
   expect(text).toContain('and 490 more');
   expect(requests(seen).filter((request) => !request.startsWith('GET '))).toEqual([]);
   expect(seen.length).toBeLessThan(20);

@@ -53,7 +53,14 @@ const certain = { 'dead-letter-exchange': 'dead', 'dead-letter-strategy': 'at-le
 test.each([
   ['quorum', '4.4.2', 'dead-letter-strategy', certain, 'at-most-once', 'needs overflow = reject-publish'],
   ['quorum', '4.4.2', 'dead-letter-strategy', { ...certain, overflow: 'reject-publish-dlx' }, 'at-most-once', 'needs'],
-  ['quorum', '4.4.2', 'dead-letter-strategy', { 'dead-letter-strategy': 'at-least-once' }, null, 'no dead-letter-exchange'],
+  [
+    'quorum',
+    '4.4.2',
+    'dead-letter-strategy',
+    { 'dead-letter-strategy': 'at-least-once' },
+    null,
+    'no dead-letter-exchange',
+  ],
   ['quorum', '4.4.2', 'overflow', { overflow: 'reject-publish-dlx' }, 'drop-head', 'drops its oldest'],
   ['classic', '4.3.0', 'consumer-timeout', { 'consumer-timeout': 5 }, null, 'only quorum queues'],
   ['quorum', '4.4.2', 'delayed-retry-min', { 'delayed-retry-min': 5 }, null, 'needs both'],
@@ -70,7 +77,14 @@ test.each([
   ['quorum', '4.4.2', 'dead-letter-strategy', certain, { overflow: 'reject-publish' }, 'at-least-once'],
   ['classic', '4.4.2', 'overflow', { overflow: 'reject-publish-dlx' }, {}, 'reject-publish-dlx'],
   ['classic', '4.2.5', 'consumer-timeout', { 'consumer-timeout': 5 }, {}, 5],
-  ['quorum', '4.3.6', 'delayed-retry-min', { 'delayed-retry-type': 'all', 'delayed-retry-min': 9 }, { 'delayed-retry-min': 5 }, 9],
+  [
+    'quorum',
+    '4.3.6',
+    'delayed-retry-min',
+    { 'delayed-retry-type': 'all', 'delayed-retry-min': 9 },
+    { 'delayed-retry-min': 5 },
+    9,
+  ],
   ['classic', '3.13.7', 'queue-version', { 'queue-version': 1 }, { 'queue-version': 2 }, 2],
 ])('a %s queue of %s has %s from %j and the operator policy %j', (type, version, key, given, operator, value) => {
   expect(settingOf(key, { type }, version, given, operator)).toMatchObject({ value, ignored_because: null });

@@ -72,6 +72,11 @@ export const ruleCases: readonly Case[] = [
   queue({ 'x-message-ttl': '5' }),
   queue({ 'x-delivery-limit': 5 }),
   queue({ 'x-queue-type': 'stream', 'x-stream-filter-size-bytes': 2 }),
+  ...[4095, 4096].flatMap((size) => [
+    queue({ 'x-queue-type': 'stream', 'x-stream-max-segment-size-bytes': size }),
+    policy({ 'stream-max-segment-size-bytes': size }),
+  ]),
+  queue({ 'x-queue-type': 'quorum', 'x-member-placement-tag': '' }),
   queue({ 'x-queue-version': 1 }),
   queue({ 'x-queue-master-locator': 'min-masters' }),
 ];

@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { messageOf } from '../../src/checks/finding.js';
 import { toStored } from '../../src/checks/preflight/verdict.js';
 import { Unavailable } from '../../src/errors.js';
@@ -15,6 +15,12 @@ import { judgeTrial, type TrialRecord } from '../../src/runs/trial/judge.js';
 import { runTrial } from '../../src/runs/trial/run-trial.js';
 import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.js';
 import { seeded, textOf } from '../helpers/properties.js';
+
+// The tables know no untested series at present.
+vi.mock('../../src/versions/upgrade-path.js', async (original) => ({
+  ...(await original<object>()),
+  isUntestedHop: (from: string, to: string) => from.startsWith('4.3.') && to.startsWith('4.4.'),
+}));
 
 describe('texts of a machine', () => {
   it('give back any value', async () => {

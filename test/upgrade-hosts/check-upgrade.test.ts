@@ -64,7 +64,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAP
     const blocked = await type(check, 69);
     expect(parseValid(await type(`${check} -o json`, 69), 'check-upgrade')).toMatchObject({
       blocked: true,
-      hops: [{ from: '3.13.7' }, { to: '4.3.8' }],
+      hops: [{ from: '3.13.7' }, { to: '4.3.9' }],
     });
     for (const options of ['', '--via auto'])
       expect

@@ -8,12 +8,13 @@ const refusalsOf = (row: Case, broker: Broker) => findRefusals(row[0], objectOf(
 const effectsOf = (row: Case, broker: Broker) => refusalsOf(row, broker).map(({ effect }) => effect);
 
 it('every rule that predicts an outcome has a case for real brokers', () => {
-  const met = ['3.8.9', '4.3.6'].flatMap((version) =>
+  const met = ['3.8.9', '4.3.6', '4.4.2'].flatMap((version) =>
     ruleCases.flatMap((row) => refusalsOf(row, { version, exchangeTypes: ['direct'] }).map(({ rule }) => rule)),
   );
   expect(Object.keys(refusalRules).filter((rule) => !met.includes(rule))).toEqual([
     'pbkdf2',
     'queue-type-flag',
+    'initial-offset-flag',
     'default-exchange',
     'reply-to-binding',
     'hash-weight',
@@ -38,6 +39,20 @@ it('warns of a PBKDF2 hash that the version cannot check', () => {
   };
   const found = ['4.3.9', '4.4.0'].map((version) => findRefusals('users', user, { version }));
   expect(found).toMatchObject([[{ rule: 'pbkdf2', effect: 'uncertain' }], []]);
+});
+
+it.each([
+  ['4.3.7', []],
+  ['4.3.8', ['refused']],
+  ['4.4.0', []],
+  ['4.4.1', ['refused']],
+])('a segment size below 4096 in a policy of %s gives %j', (version, effects) => 
+  expect(effectsOf(['policies', { definition: { 'stream-max-segment-size-bytes': 4095 } }], { version })).toEqual(effects););
+
+it('x-stream-initial-offset needs a stream, and the feature flag of 4.4', () => {
+  const effects = (type: string, disabledFlags: readonly string[]) =>
+    effectsOf(['queues', { arguments: { 'x-queue-type': type, 'x-stream-initial-offset': 5 } }], { version: '4.4.2', disabledFlags });
+  expect([effects('stream', []), effects('stream', ['rabbitmq_4.4.0']), effects('quorum', [])]).toEqual([[], ['skipped'], ['refused']]);
 });
 
 it('the state of a deprecated feature overrides the default of the version', () => {

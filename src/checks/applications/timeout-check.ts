@@ -6,6 +6,7 @@ import { typeOfQueue } from '../../queues/quorum/convert.js';
 import { currentPolicy, exactPatterns, type FullPolicy, freeName, withDefaults } from '../../queues/quorum/policies.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { gainsFeature, hasFeature } from '../../versions/capabilities.js';
+import { closeChannelAdvice } from '../../versions/upgrade-path.js';
 import { askEach } from '../facts/node-queries.js';
 import { joinNames, joinQueueNames, queueName, type Subject } from '../finding.js';
 import { answeringMembers, type Check, notChecked, type RunFinding, toVerdicts } from '../preflight/verdict.js';
@@ -42,9 +43,12 @@ export const consumerTimeouts: Check = async (survey, options) => {
     level: 'warning',
     objects,
     problem: `the logs show consumer timeouts. On a quorum queue, ${to} then cancels the consumer instead of closing its channel, and many clients do not subscribe again: ${names}`,
-    advice: hasFeature(from, 'consumer_timeout_policy')
-      ? lines('Allow more time than the slowest message needs, such as four times as much:', ...remedies)
-      : 'Set consumer_timeout in rabbitmq.conf to more time than the slowest message needs.',
+    advice: lines(
+      hasFeature(from, 'consumer_timeout_policy')
+        ? lines('Allow more time than the slowest message needs, such as four times as much:', ...remedies)
+        : 'Set consumer_timeout in rabbitmq.conf to more time than the slowest message needs.',
+      hasFeature(to, 'consumer_timeout_response') && `Or, to have the channel closed as before, ${closeChannelAdvice}.`,
+    ),
   };
   const unread = logs.unchecked.map(({ node, error }) => notChecked(error.message, node.name));
   return toVerdicts('consumer-timeouts', [...(objects.length > 0 ? [found] : []), ...unread], '');

@@ -1,6 +1,7 @@
 import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { settingsOf } from '../../versions/config-settings.js';
 import { askEach } from '../facts/node-queries.js';
 import { joinNames } from '../finding.js';
 import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
@@ -15,7 +16,11 @@ export const clients: Check = async (survey, options) => {
   const [from, to] = [sourceVersion(survey), targetVersion(survey, options)];
   const [via] = answeringMembers(survey.members);
   if (from === undefined || to === undefined || via === undefined) return [];
-  const changes = clientChangesBetween(from, to);
+  const changes = clientChangesBetween(
+    from,
+    to,
+    survey.members.map(({ files }) => files && settingsOf(files)),
+  );
   if (changes.length === 0) return [];
   const ask = async ({ member }: MemberSurvey) => {
     const { groups, undescribed } = await findAffectedClients(member.node.api, changes);

@@ -3,19 +3,43 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
 import { visible } from '../../format/visible.js';
 import { compareVersions, type Feature, gainsFeature, hasFeature } from '../../versions/capabilities.js';
+import type { Setting } from '../../versions/config-settings.js';
 import type { Severity } from './findings.js';
 
 interface ClientChange {
   readonly comesWith: Feature;
   readonly affects: (connection: Connection) => boolean;
+  /** The setting that keeps the old behaviour. */
+  readonly unlessSet?: RegExp;
   readonly problem: string;
   readonly advice: string;
   /** A blocker if the affected clients cannot connect. */
   readonly level: Severity;
 }
 
-export const clientChangesBetween = (from: string, to: string): readonly ClientChange[] =>
-  clientChanges.filter(({ comesWith }) => gainsFeature(from, to, comesWith));
+/**
+ * `settings` are those of each node's next boot. A change that they all prevent is left out, and one that unknown
+ * settings may prevent is only a warning.
+ */
+export const clientChangesBetween = (
+  from: string,
+  to: string,
+  settings: readonly (readonly Setting[] | undefined)[] = [undefined],
+): readonly ClientChange[] =>
+  clientChanges
+    .filter(({ comesWith }) => gainsFeature(from, to, comesWith))
+    .flatMap((change) => {
+      const { unlessSet: key } = change;
+      if (key === undefined || settings.some((own) => own && !own.some(({ name }) => key.test(name)))) return change;
+      return settings.includes(undefined) ? { ...change, level: 'warning' } : [];
+    });
+
+const lowerChannelMax = {
+  comesWith: 'channel_max_of_256',
+  unlessSet: /^((rabbit\.)?channel_max|max_channels_per_connection)$/,
+  advice:
+    'unless rabbitmq.conf sets channel_max, add channel_max = 2047 on every node, or let these clients use fewer channels',
+} as const;
 
 const clientChanges: readonly ClientChange[] = [
   {
@@ -32,7 +56,25 @@ const clientChanges: readonly ClientChange[] = [
     problem: 'AMQP 1.0 messages without a header section are not durable any more',
     advice: 'make sure that publishers set durable (release notes 4.2.0)',
   },
+  {
+    ...lowerChannelMax,
+    affects: (connection) => channelsUnderDefault(connection) > 256,
+    level: 'blocker',
+    problem:
+      'connections have more than 256 channels, which is the new default of channel_max, so they cannot open them all again',
+  },
+  {
+    ...lowerChannelMax,
+    affects: (connection) => channelsUnderDefault(connection) >= 200 && channelsUnderDefault(connection) <= 256,
+    level: 'warning',
+    problem: 'connections have 200 to 256 channels, and the new default of channel_max allows only 256',
+  },
 ];
+
+/** A negotiated limit above the old default, or none, proves that the node sets channel_max. */
+function channelsUnderDefault({ protocol = '', channels, channel_max: limit }: Connection): number {
+  return protocol.startsWith('AMQP 0') && limit !== 0 && !(Number(limit) > 2047) ? Number(channels ?? 0) : 0;
+}
 
 function speaksAmqp10({ protocol = '' }: Connection): boolean {
   return /AMQP 1[-.]0/.test(protocol);
@@ -59,7 +101,7 @@ function hasSmallFrames({ protocol = '', frame_max: size, client_properties: pro
   return product === 'amqplib' && compareVersions(String(version), '0.10.7') < 0;
 }
 
-const columns = ['name', 'user', 'peer_host', 'protocol', 'frame_max', 'client_properties'];
+const columns = ['name', 'user', 'peer_host', 'protocol', 'frame_max', 'channels', 'channel_max', 'client_properties'];
 
 /** Returns each change with the names of its clients, and counts the connections without details. Throws API errors. */
 export async function findAffectedClients<Change extends Pick<ClientChange, 'affects'>>(

@@ -127,7 +127,7 @@ function changeQueues(vhost: VhostSurvey, change: Change, version: string, deliv
 
 /** The broker refuses these for a classic queue. */
 const quorumOnly =
-  /^x-(delivery-limit|dead-letter-strategy|quorum-.*|max-in-memory-.*|delayed-retry-.*|consumer-disconnected-timeout)$/;
+  /^x-(delivery-limit|dead-letter-strategy|quorum-.*|max-in-memory-.*|delayed-retry-.*|consumer-disconnected-timeout|member-placement-tag)$/;
 
 function selectQueues({ name: vhost, queues }: VhostSurvey, { name, pattern }: Change): readonly Queue[] {
   const expression = new RegExp(pattern ?? '', 'u');

@@ -9,13 +9,15 @@ export const intendedArgument = (name: string): string | undefined =>
     ? undefined
     : knownArguments.find((other) => other === `x-${name}` || isOneEditApart(other, name));
 
-/** rabbit_amqqueue declare_args, plus the queue types' own arguments (4.0.5). */
+/** rabbit_amqqueue declare_args, plus the queue types' own arguments (4.4.2). */
 export const knownArguments = [
   ...['x-expires', 'x-message-ttl', 'x-dead-letter-exchange', 'x-dead-letter-routing-key', 'x-dead-letter-strategy'],
   ...['x-max-length', 'x-max-length-bytes', 'x-max-in-memory-length', 'x-max-in-memory-bytes', 'x-max-priority'],
   ...['x-overflow', 'x-queue-mode', 'x-queue-version', 'x-single-active-consumer', 'x-queue-type', 'x-max-age'],
   ...['x-quorum-initial-group-size', 'x-initial-cluster-size', 'x-stream-max-segment-size-bytes'],
   ...['x-stream-filter-size-bytes', 'x-queue-leader-locator', 'x-queue-master-locator', 'x-delivery-limit'],
+  ...['x-consumer-timeout', 'x-consumer-disconnected-timeout', 'x-member-placement-tag', 'x-stream-initial-offset'],
+  ...['x-delayed-retry-type', 'x-delayed-retry-min', 'x-delayed-retry-max'],
 ];
 
 /** Returns the command that gives a queue these arguments. An undefined value removes its argument. */

@@ -25,7 +25,11 @@ export function whyIgnored(key: string, settings: Settings, type: string, versio
     return instead('drop-head', 'quorum queues do not support it, so a full queue drops its oldest messages');
   if (key === 'dead-letter-strategy' && settings[key] === 'at-least-once' && settings.overflow !== 'reject-publish')
     return instead('at-most-once', 'it needs overflow = reject-publish, so dead letters can be lost');
-  if (key.startsWith('delayed-retry-') && settings[key] !== 'disabled' && ['type', 'min'].some((end) => lacks(`delayed-retry-${end}`)))
+  if (
+    key.startsWith('delayed-retry-') &&
+    settings[key] !== 'disabled' &&
+    ['type', 'min'].some((end) => lacks(`delayed-retry-${end}`))
+  )
     return instead(null, 'a delayed retry needs both delayed-retry-type and delayed-retry-min');
   return undefined;
 }

@@ -31,6 +31,10 @@ export const oneOf = (...values: readonly unknown[]): ValueRule => ({
   expected: `one of ${values.join(', ')}`,
 });
 export const text: ValueRule = { accepts: (value) => typeof value === 'string', expected: 'a string' };
+const name: ValueRule = {
+  accepts: (value) => typeof value === 'string' && value !== '',
+  expected: 'a string that is not empty',
+};
 export const boolean: ValueRule = { accepts: (value) => typeof value === 'boolean', expected: 'true or false' };
 const age: ValueRule = {
   accepts: (value) => typeof value === 'string' && /^\d+[YMDhms]$/.test(value),
@@ -54,7 +58,7 @@ export interface PolicyKey {
   readonly plugin?: string;
   /**
    * The queue types that support the key. The others ignore a whole policy that has it. Default: all, because the broker
-   * lists only the keys that a type does not support (unsupported_policies of each type, 3.12.9 to 4.3.5).
+   * lists only the keys that a type does not support (unsupported_policies of each type, 3.12.9 to 4.4.2).
    */
   readonly types?: readonly string[];
   /** It has an effect only on exchanges. */
@@ -88,7 +92,7 @@ export const policyKeys = table<PolicyKey>({
   'max-in-memory-length': { value: from(0), operator: always, types: quorum },
   'max-length': { value: from(0), operator: always, types: notStream },
   'max-length-bytes': { value: from(0), operator: always },
-  'member-placement-tag': { value: text, since: '4.4.0', operator: '4.4.0' },
+  'member-placement-tag': { value: name, since: '4.4.0', operator: '4.4.0' },
   'message-ttl': { value: from(0), operator: always, types: notStream },
   overflow: { value: overflow, operator: '3.12.7', types: notStream },
   'queue-leader-locator': { value: locator, since: '3.9.0' },
@@ -137,6 +141,7 @@ export const queueArguments = table<QueueArgument>({
   'x-max-length': { value: from(0), types: notStream },
   'x-max-length-bytes': { value: from(0) },
   'x-max-priority': { value: from(0, 255), types: classic },
+  'x-member-placement-tag': { value: name, types: quorum, since: '4.4.0' },
   'x-message-ttl': { value: from(0), types: notStream },
   'x-overflow': { value: overflow, types: notStream },
   'x-queue-leader-locator': { value: locator, since: '3.9.0' },
@@ -146,5 +151,6 @@ export const queueArguments = table<QueueArgument>({
   'x-quorum-initial-group-size': { value: from(0), types: quorum },
   'x-single-active-consumer': { types: notStream },
   'x-stream-filter-size-bytes': { value: from(0), types: stream, since: ['4.2.7', '4.3.1'] },
+  'x-stream-initial-offset': { value: from(0), types: stream, since: '4.4.0' },
   'x-stream-max-segment-size-bytes': { value: from(0), types: stream, since: '3.9.0' },
 });

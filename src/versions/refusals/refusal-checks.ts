@@ -90,8 +90,8 @@ export function checkPlugins({ definition, component }: Fields, broker: Broker):
   return [plugin ? needs(component, plugin) : unlessExtended(broker, `no known plugin provides ${component}`)];
 }
 
-/** The first version that the table does not know. */
-const firstUnknownVersion = '4.3.7';
+/** The first version of each series that the table does not know. */
+const firstUnknownVersion = ['4.3.10', '4.4.3'];
 const bundledPlugin =
   /^rabbitmq_(amqp1_0|auth_|(consistent_hash|event|jms_topic|random|recent_history)_exchange|(exchange_|queue_)?federation|management|mqtt|peer_discovery|prometheus|sharding|shovel|stomp|stream|top|tracing|trust_store|web_)/;
 
@@ -162,6 +162,13 @@ export function checkQueueArguments(queue: Fields, { version }: Broker): Problem
       return `${key} needs x-dead-letter-exchange`;
     return isInRange(version, known) && wrongValue(key, value, known.value);
   });
+}
+
+/** Checks the least segment size, as an argument of a stream or as the key of a policy. */
+export function checkSegmentSize(object: Fields, { version }: Broker, kind: string): Problems {
+  const key = `${kind === 'queues' ? 'x-' : ''}stream-max-segment-size-bytes`;
+  const size = asRecord(kind === 'queues' ? object.arguments : object.definition)[key];
+  return [Number(size) < 4096 && hasFeature(version, 'least_segment_size') && `${key} must be at least 4096`];
 }
 
 /** Quorum queues and streams must outlive their clients and a restart. */

@@ -209,6 +209,18 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
       return [checks.wrongValue(key, size, policyKeys.get('stream-filter-size-bytes')?.value)];
     },
   },
+  'segment-size-argument': { kinds: ['queues'], skipped: everyVersion, find: checks.checkSegmentSize },
+  'segment-size-policy': { kinds: ['policies'], find: checks.checkSegmentSize },
+  'initial-offset-flag': {
+    kinds: ['queues'],
+    skipped: everyVersion,
+    find: (queue, { disabledFlags = [] }) => [
+      checks.argumentOf(queue, 'x-stream-initial-offset') !== undefined &&
+        disabledFlags.includes('rabbitmq_4.4.0') &&
+        'x-stream-initial-offset needs the feature flag rabbitmq_4.4.0',
+    ],
+    remedy: () => `Enable it: ${commandToType('enable_feature_flag', ['rabbitmq_4.4.0'])}`,
+  },
   'queue-version-1': {
     kinds: ['queues'],
     since: '4.3.0',

@@ -17,6 +17,21 @@ test.each([
   expect(verdictLines(await clients(three({ answers }), upgradeTo(target)))).toEqual([expect.stringMatching(verdict)]);
 });
 
+test.each([
+  [300, 2047, '', /^blocker: .*more than 256 channels.*channel_max = 2047.*app from web1 \[refused-clients\]$/],
+  [300, 2047, undefined, /^warning: .*more than 256 channels/],
+  [256, 2047, '', /^warning: .*200 to 256 channels.*app from web1/],
+  [199, 2047, '', /^ok/],
+  [300, 0, '', /^ok/],
+  [300, 2047, 'channel_max = 2047', undefined],
+  [300, 2047, 'max_channels_per_connection = 500', undefined],
+])('a patch upgrade to 4.4.1 with %i of %i channels and the settings %j', async (channels, limit, conf, verdict) => {
+  const connections = [{ user: 'app', peer_host: 'web1', protocol: 'AMQP 0-9-1', channels, channel_max: limit }];
+  const files = conf === undefined ? undefined : { 'rabbitmq.conf': conf, 'advanced.config': '', enabled_plugins: '' };
+  const found = await clients(three({ version: '4.4.0', files, answers: { connections } }), upgradeTo('4.4.1'));
+  expect(verdictLines(found)).toEqual(verdict ? [expect.stringMatching(verdict)] : []);
+});
+
 test('reports only the refusals that the upgrade brings, also for server-named queues', async () => {
   const queue = (name: string, version: number) => ({
     name,

@@ -38,9 +38,9 @@ test.each([
   ],
   [{ ...runs('27.3'), ...brings('1:27.3-1', '1:28.1-1') }, '4.3.6', /^ok/],
   [
-    { ...runs('27.3'), ...brings('1:27.3-1', '1:30.1-1'), candidate: '4.3.9-1' },
-    '4.3.9',
-    /^warning .*last known patch, 4\.3\.8/,
+    { ...runs('27.3'), ...brings('1:27.3-1', '1:30.1-1'), candidate: '4.3.10-1' },
+    '4.3.10',
+    /^warning .*last known patch, 4\.3\.9/,
   ],
   [
     { ...runs('26.2.5'), changes: [{ name: 'erlang-erts', from: '26.2.5-1.fc41', to: '28.1-1.fc43' }] },

@@ -1,6 +1,12 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { path, versions } from '../../../src/checks/preflight/versions.js';
 import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+
+// The tables know no untested series at present.
+vi.mock('../../../src/versions/upgrade-path.js', async (original) => ({
+  ...(await original<object>()),
+  isUntestedHop: (from: string, to: string) => from.startsWith('4.3.') && to.startsWith('4.4.'),
+}));
 
 const running = (...numbers: readonly string[]) =>
   survey(numbers.map((version, at) => member(`rabbit@mq${at + 1}`, { version })));
