@@ -9,7 +9,7 @@ import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.js';
 import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.js';
 import dumpMessages from '../../src/commands/dump-messages.js';
 import loadMessages from '../../src/commands/load-messages.js';
-import { FileError } from '../../src/errors.js';
+import { type CliError, FileError } from '../../src/errors.js';
 import { administrator, fakeApi, runCommand } from '../commands/fakes.js';
 
 vi.mock('../../src/amqp/open.js', async (original) => ({ ...(await original<object>()), openAmqp: vi.fn() }));
@@ -62,6 +62,27 @@ it('dump-messages acknowledges only what fsync has confirmed, and returns the re
   });
   expect((await remove()).error).toMatchObject({ exitCode: 74, details: { written: 2500, removed: 2000 } });
   expect(steps).toEqual(['synced 2000', 'ack 16', 'ack 2000', 'requeue 2500']);
+});
+
+it.each([
+  [{ remove: true }, 69],
+  [{}, undefined],
+])('dump-messages with %j names the delayed messages that stay', async (flags, exitCode) => {
+  fakeSession();
+  const counts = { messages: 2503, messages_ready: 2500, messages_unacknowledged: 0, messages_delayed: 3 };
+  const { error, notes } = await runCommand(dumpMessages, {
+    args: { queue: 'q' },
+    flags: { ...flags, yes: true, quiet: true, file },
+    answers: {
+      ...administrator,
+      ...{ 'GET connections': [], 'GET operator-policies/%2F': [], 'GET policies/%2F': [] },
+      'GET queues/%2F/q': { name: 'q', type: 'quorum', arguments: { 'x-delivery-limit': -1 } },
+      'GET queues/%2F': [{ name: 'q', ...counts }],
+    },
+  });
+  expect((error as CliError | undefined)?.exitCode).toBe(exitCode);
+  expect(`${error}${notes}`).toContain('3 delayed messages');
+  expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(2501);
 });
 
 it('dump-messages asks for few large messages at a time, and names a foreign user_id once', async () => {

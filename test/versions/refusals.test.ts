@@ -46,13 +46,23 @@ it.each([
   ['4.3.8', ['refused']],
   ['4.4.0', []],
   ['4.4.1', ['refused']],
-])('a segment size below 4096 in a policy of %s gives %j', (version, effects) => 
-  expect(effectsOf(['policies', { definition: { 'stream-max-segment-size-bytes': 4095 } }], { version })).toEqual(effects););
+])('a segment size below 4096 in a policy of %s gives %j', (version, effects) => {
+  expect(effectsOf(['policies', { definition: { 'stream-max-segment-size-bytes': 4095 } }], { version })).toEqual(
+    effects,
+  );
+});
 
 it('x-stream-initial-offset needs a stream, and the feature flag of 4.4', () => {
   const effects = (type: string, disabledFlags: readonly string[]) =>
-    effectsOf(['queues', { arguments: { 'x-queue-type': type, 'x-stream-initial-offset': 5 } }], { version: '4.4.2', disabledFlags });
-  expect([effects('stream', []), effects('stream', ['rabbitmq_4.4.0']), effects('quorum', [])]).toEqual([[], ['skipped'], ['refused']]);
+    effectsOf(['queues', { arguments: { 'x-queue-type': type, 'x-stream-initial-offset': 5 } }], {
+      version: '4.4.2',
+      disabledFlags,
+    });
+  expect([effects('stream', []), effects('stream', ['rabbitmq_4.4.0']), effects('quorum', [])]).toEqual([
+    [],
+    ['skipped'],
+    ['refused'],
+  ]);
 });
 
 it('the state of a deprecated feature overrides the default of the version', () => {

@@ -1,6 +1,3 @@
-// No package of 4.4 is available to the lab, so a proxy adds its limits to real nodes of 4.3.
-
-import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,11 +5,11 @@ import { text } from 'node:stream/consumers';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Lab } from '../../lab/lab.js';
 import type { LabHost } from '../../lab/lab-host.js';
+import { newestSuite } from '../../lab/repacked.js';
 import { withOwnLab } from '../../lab/with-own-lab.js';
 import { enablePlugins } from '../migration/scene.js';
 import { Broker } from '../move-vhost/broker.js';
-import { Operator } from '../operator.js';
-import { newestReleaseBefore } from './proxy.js';
+import { operatorOf } from './operator-of.js';
 
 /** Long names reach the limits with few queues: that of a global parameter, and that of a policy's pattern. */
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `q${index}.`.padEnd(240, 'x'));
@@ -21,28 +18,18 @@ async function open(name: string, lab: Lab, vhost: string) {
   const broker = new Broker(name, lab, lab.hosts[0] as LabHost, vhost);
   await broker.create();
   onTestFinished(() => broker.remove());
-  const writes: string[] = [];
-  const kill: { child?: ChildProcess; after?: RegExp } = {};
-  const { url, refusals } = await newestReleaseBefore(broker.host.address, (write) => {
-    writes.push(write);
-    if (kill.after?.test(write)) kill.child?.kill('SIGKILL');
-  });
-  const entry = broker.configEntry().replace(/http:\/\/[^"]+/, url);
-  const packedNames = () =>
-    new Set(writes.flatMap((write) => /global-parameters\/rabbitctl_([a-z]+).*"packed":/.exec(write)?.[1] ?? []));
-  return { broker, entry, refusals, kill, packedNames };
+  return { broker, entry: broker.configEntry() };
 }
 
-function operatorOf(config: string) {
-  const operator = new Operator(config);
-  onTestFinished(() => operator.leave());
-  const type = async (line: string, code = 0) => {
-    const ran = await operator.runAs({ deadline: 300 }, ...line.split(' '));
-    expect(ran.code, `${line}\n${ran.stdout}${ran.stderr}`).toBe(code);
-    return ran.stdout + ran.stderr;
-  };
-  return { operator, type };
-}
+const parametersOf = (broker: Broker) => broker.ask<{ name: string; value: unknown }[]>('GET', 'global-parameters');
+
+/** The kinds of rabbitctl's records that are packed now. */
+const packedNames = async (broker: Broker) =>
+  (await parametersOf(broker))
+    .flatMap(
+      ({ name, value }) => (JSON.stringify(value).includes('"packed":') && /^rabbitctl_([a-z]+)/.exec(name)?.[1]) || [],
+    )
+    .toSorted();
 
 const fillEach = (broker: Broker, names: readonly string[]) =>
   broker.use(async (channel) => {
@@ -60,12 +47,12 @@ const countsOf = (broker: Broker, names: readonly string[]) =>
     return [...counts];
   });
 
-withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nra' }, 'the limits of 4.4.1', (lab) => {
+withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'nra' }, 'the limits of the newest release', (lab) => {
   // The lab ends with the file, so nothing needs to be undone.
   beforeAll(async () => void (await enablePlugins(lab())));
 
   test('a policymaker is stopped before any shovel, and told the next step', async () => {
-    const { broker, entry, refusals } = await open('blue', lab(), 'shovels');
+    const { broker, entry } = await open('blue', lab(), 'shovels');
     await broker.fill('dead', 1200);
     await broker.fill('orders', 0);
     await broker.ask('PUT', 'users/V', { password: 'secret', tags: 'policymaker' });
@@ -73,7 +60,6 @@ withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nra' }, 'the limits of 4.4.1', (
     const own = operatorOf(entry.replace(/username = .* }/, 'username = "shovels", password = "secret" }'));
     const move = '-C blue move-messages dead --to orders -p shovels --yes';
     expect(await own.type(move, 69)).toContain('lacks the tag administrator');
-    expect(refusals).toEqual([]);
 
     const declare = '-C blue declare_shovel own -p shovels --source-queue orders --destination-queue archive';
     const [, options = ''] = /(--source-uri \S+ --source-password-file) FILE/.exec(await own.type(declare, 65)) ?? [];
@@ -126,31 +112,37 @@ withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nra' }, 'the limits of 4.4.1', (
   });
 
   test('another machine finishes a migration whose plan and record are packed', { timeout: 600_000 }, async () => {
-    const { broker, entry, refusals, kill, packedNames } = await open('blue', lab(), 'many');
+    const { broker, entry } = await open('blue', lab(), 'many');
     const names = namesOf(200);
     await fillEach(broker, names);
     const child = operatorOf(entry).operator.start(...'-C blue migrate-queues run -p many --yes'.split(' '));
-    Object.assign(kill, { child, after: /"state":"move-out"/ });
-    const [[, signal], ...output] = await Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]);
+    const ended = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]);
+    await expect
+      .poll(async () => JSON.stringify(await parametersOf(broker)), { timeout: 300_000, interval: 200 })
+      .toContain('"state":"move-out"');
+    child.kill('SIGKILL');
+    const [[, signal], ...output] = await ended;
     expect(signal, output.join('')).toBe('SIGKILL');
+    expect(await packedNames(broker)).toEqual(['migration', 'plan']);
     const { type } = operatorOf(entry);
     expect(await type('-C blue migrate-queues status')).toContain('many');
     await type('-C blue migrate-queues resume --take-over --yes');
-    expect([refusals, packedNames()]).toEqual([[], new Set(['plan', 'migration'])]);
     expect(await broker.ask('GET', `queues/V/${names[0]}`)).toMatchObject({ type: 'quorum' });
     await expect.poll(() => countsOf(broker, names), { timeout: 30_000 }).toEqual([1]);
     expect(await broker.leftovers()).toEqual([]);
   });
 
-  withOwnLab({ suite: 'forky', hosts: 1, prefix: 'nrb' }, 'with a second cluster', (other) => {
+  withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'nrb' }, 'with a second cluster', (other) => {
     test('move-vhost packs its counts', { timeout: 600_000 }, async () => {
       const [blue, green] = [await open('blue', lab(), 'moving'), await open('green', other(), 'moving')];
       const names = namesOf(460);
       await fillEach(blue.broker, names);
       await green.broker.remove();
       const urls = `--amqp-url amqp://${blue.broker.host.address} --to-amqp-url amqp://${green.broker.host.address}`;
-      await operatorOf(blue.entry + green.entry).type(`-C blue move-vhost -p moving --to green --yes ${urls}`);
-      expect([blue.refusals, green.refusals, blue.packedNames()]).toEqual([[], [], new Set(['vhost'])]);
+      await Promise.all([
+        operatorOf(blue.entry + green.entry).type(`-C blue move-vhost -p moving --to green --yes ${urls}`),
+        expect.poll(() => packedNames(blue.broker), { timeout: 300_000, interval: 500 }).toContain('vhost'),
+      ]);
       expect(await countsOf(green.broker, names)).toEqual([1]);
     });
   });
