@@ -1,5 +1,5 @@
-import { NotFound, NotPermitted, Unavailable } from '../errors.js';
-import { isConnectionLost, LoginRefused } from './errors.js';
+import { DataError, NotFound, NotPermitted, Unavailable } from '../errors.js';
+import { AccessRefused, ApiUnavailable, isConnectionLost, LoginRefused } from './errors.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound, mapNotFound, noSuchVhost } from './refusals.js';
 import { columnList, expectList, expectObject } from './shapes.js';
@@ -113,9 +113,13 @@ export async function mapMissingObject<T>(
   try {
     return await request;
   } catch (error) {
-    if (!(error instanceof NotFound)) throw error;
-    await requireOpenVhost(api, vhost);
-    throw explain(error);
+    // Up to 3.12, some requests for a missing virtual host get 401 or 500.
+    const isUnclear = error instanceof AccessRefused || (error instanceof ApiUnavailable && error.status === 500);
+    if (!(error instanceof NotFound) && !isUnclear) throw error;
+    await requireOpenVhost(api, vhost).catch((cause) => {
+      throw isUnclear && !(cause instanceof DataError) ? error : cause;
+    });
+    throw error instanceof NotFound ? explain(error) : error;
   }
 }
 

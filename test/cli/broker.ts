@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { newestAnswer } from '../api/recordings.js';
 import { bodyOf, json, type Serving, serve } from '../api/servers.js';
 
 export interface Seen {
@@ -32,7 +33,7 @@ export async function broker(answers: Readonly<Record<string, Answer>> = {}): Pr
   const seen: Seen[] = [];
   const all: Readonly<Record<string, Answer>> = {
     'GET overview': overview,
-    'GET whoami': { name: 'ops', tags: ['administrator'] },
+    'GET whoami': { ...newestAnswer('administrator GET whoami'), name: 'ops' },
     ...answers,
   };
   const server = await serve(async (request, response) => {
@@ -56,16 +57,16 @@ export async function broker(answers: Readonly<Record<string, Answer>> = {}): Pr
 
 /** A status with RabbitMQ's error text. */
 export function refuse(response: ServerResponse, status: number, reason?: string): void {
-  const words: Readonly<Record<number, readonly [string, string]>> = {
-    400: ['bad_request', 'bad'],
-    401: ['not_authorized', 'Login failed'],
-    403: ['not_authorized', 'Access refused.'],
-    404: ['Object Not Found', 'Not Found'],
+  const bodies: Readonly<Record<number, object>> = {
+    400: { error: 'bad_request', reason: 'bad' },
+    401: newestAnswer('stranger GET whoami'),
+    403: { error: 'not_authorized', reason: 'Access refused.' },
+    404: newestAnswer('administrator GET users/absent'),
   };
   if (status < 300) {
     response.writeHead(status).end();
     return;
   }
-  const [error, text] = words[status] ?? ['error', 'error'];
-  json(response, { error, reason: reason ?? text }, status);
+  const body = bodies[status] ?? { error: 'error', reason: 'error' };
+  json(response, reason === undefined ? body : { ...body, reason }, status);
 }

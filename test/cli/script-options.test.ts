@@ -3,6 +3,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { ApiUnavailable } from '../../src/api/errors.js';
 import { path } from '../../src/api/management-api.js';
 import { Retry, reportingTo, retrying } from '../../src/cluster/retry.js';
+import { newestAnswer } from '../api/recordings.js';
 import { json } from '../api/servers.js';
 import { administrator, fakeApi, requests, type Seen } from '../commands/fakes.js';
 import { type Answer, broker, refuse } from './broker.js';
@@ -22,7 +23,7 @@ async function byTool(says: Parameters<typeof nodeTool>[1], line: string) {
 }
 
 /** How 4.3 refuses a user who has no permissions in the virtual host. */
-const closed = (response: ServerResponse) => json(response, { error: 'not_found', reason: 'Not Found' }, 404);
+const closed = (response: ServerResponse) => json(response, newestAnswer('management GET queues/closed'), 404);
 
 const cut = (response: ServerResponse) => response.destroy();
 

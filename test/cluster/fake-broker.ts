@@ -1,5 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { newestAnswer } from '../api/recordings.js';
 
 export interface FakeBroker {
   readonly port: number;
@@ -41,8 +42,10 @@ export async function fakeBroker(facts: BrokerFacts): Promise<FakeBroker> {
       ...facts.answers,
     };
     const status = facts.status ?? (answers[path] === undefined ? 404 : 200);
-    const error = path.startsWith('/api/global-parameters/') ? 'Object Not Found' : 'x';
-    const refusal = status === 401 ? { error: 'not_authorized', reason: 'Login failed' } : { error, reason: 'because' };
+    const failed = path.startsWith('/api/global-parameters/')
+      ? newestAnswer('administrator GET global-parameters/absent')
+      : { error: 'x', reason: 'because' };
+    const refusal = status === 401 ? newestAnswer('stranger GET whoami') : failed;
     const body = status === 200 ? answers[path] : refusal;
     response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
   });

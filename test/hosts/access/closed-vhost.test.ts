@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { hasFeature } from '../../../src/versions/capabilities.js';
 import type { Finished } from '../../lab/child-process.js';
 import { withLab } from '../../lab/with-lab.js';
 import { type Tag, tags } from '../tagged-users.js';
@@ -44,7 +45,13 @@ for (const suite of ['forky', 'trixie', '3.13', 'bookworm']) {
     });
 
     test('a virtual host that does not exist is not called closed', async () => {
-      expect(await host.as('management', ['list_policies', '-p', 'absent'])).toMatchObject({ code: 65 });
+      const list = ['list_policies', '-p', 'absent'];
+      expect(await host.as('monitoring', list)).toMatchObject({ code: 65 });
+      expect(await host.as('management', list)).toMatchObject(
+        hasFeature(lab().version, 'closed_vhost_looks_missing')
+          ? { code: 77, stderr: expect.stringContaining('or it does not exist') }
+          : { code: 65 },
+      );
     });
   });
 }

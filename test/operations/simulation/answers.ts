@@ -1,5 +1,6 @@
 import { asRecord } from '../../../src/api/shapes.js';
 import { compareVersions } from '../../../src/versions/capabilities.js';
+import { newestAnswer } from '../../api/recordings.js';
 import { healthCheck } from './health-checks.js';
 import { changeReplica } from './membership-tools.js';
 import { fillMirrors } from './queues.js';
@@ -14,7 +15,7 @@ export interface Answer {
 }
 
 export const ok = (body: unknown): Answer => ({ status: 200, body });
-export const notFound: Answer = { status: 404, body: { error: 'Object Not Found', reason: 'Not Found' } };
+export const notFound: Answer = { status: 404, body: newestAnswer('administrator GET users/absent') };
 
 /** The path is what follows `/api/`, without its query. */
 export function answerOf(world: World, node: SimulatedNode, method: string, path: string, body: unknown): Answer {
