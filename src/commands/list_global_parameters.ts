@@ -1,8 +1,12 @@
+import { TagNeeded } from '../api/errors.js';
 import { printJson } from '../api/json.js';
 import { listGlobalParameters } from '../api/parameters.js';
+import { getCurrentUser } from '../api/users.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { formerAtoms } from '../cli/support/former-atoms.js';
+import { requireWhole } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
+import { hasFeature } from '../versions/capabilities.js';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
   static override readonly section = 'parameters';
@@ -17,16 +21,27 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
   }
 
   async run(): Promise<Result> {
-    const term = await formerAtoms(this.context);
-    return {
+    const { api } = this.cluster;
+    const [term, parameters, gap] = await Promise.all([
+      formerAtoms(this.context),
+      listGlobalParameters(api),
+      this.#gap(),
+    ]);
+    const result: Result = {
       kind: 'rows',
       columns: ['name', 'value'],
       // HTTP returns null for an empty name.
-      rows: (await listGlobalParameters(this.cluster.api)).map(({ name, value }) => [
-        term(name ?? ''),
-        printJson(value ?? null),
-      ]),
+      rows: parameters.map(({ name, value }) => [term(name ?? ''), printJson(value ?? null)]),
       streamed: false,
     };
+    return requireWhole(result, parameters.length, gap);
+  }
+
+  async #gap(): Promise<TagNeeded | undefined> {
+    if (!hasFeature((await this.version()).rabbitmq, 'mqtt_parameters_only_for_administrators')) return undefined;
+    const { name, tags } = await getCurrentUser(this.cluster.api);
+    if (tags.includes('administrator')) return undefined;
+    const message = `the answer may be incomplete: RabbitMQ hides mqtt_port_to_vhost_mapping and mqtt_default_vhosts from user "${name}"`;
+    return new TagNeeded(message, { tag: 'administrator', username: name });
   }
 }

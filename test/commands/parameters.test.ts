@@ -124,9 +124,23 @@ describe('operator policies', () => {
 it('the names of global parameters are atoms before 4.4, and then strings', async () => {
   const answers = { 'GET global-parameters': [{ name: 'g', value: 1 }] };
   const list = async (rabbitmq: string) =>
-    (await runCommand(listGlobalParameters, { answers, rabbitmq, outputFormat: 'erlang' })).result;
+    (
+      await runCommand(listGlobalParameters, {
+        answers: { ...answers, ...administrator },
+        rabbitmq,
+        outputFormat: 'erlang',
+      })
+    ).result;
   expect(await list('4.3.9')).toMatchObject({ rows: [[new Atom('g'), '1']] });
   expect(await list('4.4.0')).toMatchObject({ rows: [['g', '1']] });
+});
+
+it.each([
+  ['4.3.8', undefined],
+  ['4.4.2', 77],
+])('on %s a policymaker’s list of global parameters ends with the error %s', async (rabbitmq, code) => {
+  const answers = { 'GET global-parameters': [], 'GET whoami': { name: 'ci', tags: ['policymaker'] } };
+  expect((await runCommand(listGlobalParameters, { answers, rabbitmq })).error?.exitCode).toBe(code);
 });
 
 it.each([
