@@ -6,7 +6,7 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    # A share of the sweeps, and the audit: new advisories appear without a commit.
+    # A share of the sweeps, RabbitMQ's newest release, and the audit: releases and advisories appear without a commit.
     - cron: '17 1 * * *'
 
 permissions:
@@ -42,7 +42,7 @@ jobs:
     timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 100 }}
     env: { RABBITCTL_INSTALL: upgrade }
     # The test hosts need root on Debian, namespaces, and a directory that is not on overlayfs.
-    container:
+    container: &hosts
       image: node:26-bookworm
       options: --privileged --init --cgroupns=host
       volumes: [/var/cache/rabbitctl-lab]
@@ -61,6 +61,38 @@ jobs:
       - if: failure() && github.event_name == 'schedule'
         uses: actions/upload-artifact@v7
         with: { name: sweeps, path: .cache/sweeps, include-hidden-files: true }
+
+  newest-release:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    env: { RABBITCTL_INSTALL: upgrade }
+    container: *hosts
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: mamba-org/setup-micromamba@v3
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Fail if the tests would skip the real nodes
+        run: unshare --mount --net true && micromamba --version
+      - name: Unpack RabbitMQ's newest official release
+        shell: bash
+        run: |
+          releases=$GITHUB_SERVER_URL/rabbitmq/rabbitmq-server/releases
+          latest=$(curl -fsSL -o /dev/null -w '%{url_effective}' "$releases/latest")
+          version=${latest##*/v}
+          curl -fsSL "$releases/download/v$version/rabbitmq-server-generic-unix-$version.tar.xz" | tar -xJ -C /opt
+          echo "RABBITCTL_GENERIC_UNIX=/opt/rabbitmq_server-$version" >> "$GITHUB_ENV"
+          echo "NEWEST=$version" >> "$GITHUB_ENV"
+      - run: npm ci
+      - name: Compare its HTTP answers, and upgrade to it
+        run: npm test -- recorded-answers newest-release
+      - name: Run the host scenarios on it
+        if: ${{ !cancelled() }}
+        run: RABBITCTL_SUITE=$NEWEST npm test -- --project hosts test/hosts
+      - name: Run the parity rows on it
+        if: ${{ !cancelled() }}
+        run: RABBITCTL_PARITY_SUITES=$NEWEST RABBITCTL_PARITY_WAYS=rabbitctl RABBITCTL_TIER=all npm test -- test/parity
 
   audit:
     runs-on: ubuntu-latest
