@@ -39,12 +39,14 @@ export const passwordHash = 'c2FsdL7ekDhtRQzqi3e4IviIcGXk5avxMsL53M/Mf71Mul41';
 const policy = { pattern: '.', definition: { 'max-length': 1 } };
 const message = { routing_key: '', properties: {}, payload: '', payload_encoding: 'string' };
 
-const ofEachLogin = [
+type Request = readonly [request: string, body?: object | undefined];
+
+const ofEachLogin: readonly Request[] = [
   ['GET whoami'],
   ['GET vhosts'],
   ['GET users/absent'],
   ['GET global-parameters/absent'],
-  ...['open', 'closed', 'absent'].flatMap((vhost) => [
+  ...['open', 'closed', 'absent'].flatMap((vhost): Request[] => [
     [`GET policies/${vhost}`],
     [`GET queues/${vhost}?columns=name`],
     [`GET queues/${vhost}/absent`],
@@ -56,8 +58,8 @@ const ofEachLogin = [
 ];
 
 /** No request changes anything. The key of its answer is the request without its query. */
-export const table = [
-  ...logins.flatMap((login) => ofEachLogin.map(([request, body]) => [`${login} ${request}`, body])),
+export const table: readonly Request[] = [
+  ...logins.flatMap((login) => ofEachLogin.map(([request, body]): Request => [`${login} ${request}`, body])),
   ['administrator GET users/app'],
   ['administrator GET definitions'],
   ['administrator GET vhosts/open?disable_stats=true'],
@@ -66,4 +68,4 @@ export const table = [
   ['administrator GET absent-route'],
   ['app GET whoami'],
   ['stranger GET whoami'],
-] as readonly (readonly [request: string, body?: object])[];
+];

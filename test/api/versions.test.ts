@@ -110,8 +110,11 @@ describe.each(recordedVersions)('the recorded answers of RabbitMQ %s', (version)
 
   test('a change of the password finds the tags to keep', async () => {
     const { api, written } = await brokerFor('administrator');
-    const { error } = await runCommand(changePassword, { api, args: { username: 'app', password: 'new' } });
-    expect([error, written]).toMatchObject([undefined, [{ password: 'new', tags: expect.toSatisfy((tags) => tags.length === 0) }]]);
+    const { error } = await runCommand(changePassword, { api, args: { username: 'app', newpassword: 'new' } });
+    expect([error, written]).toMatchObject([
+      undefined,
+      [{ password: 'new', tags: expect.toSatisfy((tags) => tags.length === 0) }],
+    ]);
   });
 
   test('a change of a virtual host finds the fields to keep', async () => {

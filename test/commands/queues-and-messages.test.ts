@@ -167,7 +167,7 @@ it.each([
   ['quorum queue', { type: 'quorum' }, 69, 'HTTP 500'],
   ['queue that cannot be looked up', new NotFound('Not Found'), 69, 'HTTP 500'],
 ])('get_messages explains HTTP 500 for a %s', async (_, queue, exitCode, message) => {
-  const answers = { 'POST queues/%2F/q/get': crash, 'GET queues/%2F/q': queue };
+  const answers = { 'POST queues/%2F/q/get': crash, 'GET queues/%2F/q': queue, 'GET policies/%2F': [] };
   const { error } = await runCommand(getMessages, { args: { queue: 'q' }, answers });
   expect(error).toMatchObject({ exitCode, message: expect.stringContaining(message) });
 });

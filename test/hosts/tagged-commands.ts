@@ -1,3 +1,4 @@
+import { hasFeature } from '../../src/versions/capabilities.js';
 import type { Tag } from './tagged-users.js';
 
 /** An HTTP request by the lab's administrator. The target of a DELETE may be missing. */
@@ -19,7 +20,7 @@ export interface Line {
   /**
    * The required tag, if it differs from the one in `help` (src/cli/help/requirements.ts). May be given per version.
    */
-  readonly tag?: Tag | Readonly<Record<string, Tag>>;
+  readonly tag?: Tag | Readonly<Record<string, Tag>> | ((version: string) => Tag | undefined);
   /** Another tag that the error may name, because an earlier or later request of the command needs it. */
   readonly mayName?: Tag;
   /** The command needs SSH as well as HTTP. Every test user has SSH access. */
@@ -61,7 +62,7 @@ export const reads: Lines = {
     export_definitions -; federation_status; get_messages tagged; has_reached_target_cluster_size;
     describe-queue tagged; list_nodes;
     list_bindings;
-    list_deprecated_features; list_exchanges; list_global_parameters; list_node_auth_attempt_stats;
+    list_deprecated_features; list_exchanges; list_node_auth_attempt_stats;
     list_operator_policies; list_parameters; list_permissions; list_policies; list_policies_that_match tagged;
     list_queues name messages; list_topic_permissions; list_user_limits; list_user_permissions guest;
     list_user_topic_permissions guest; list_users; list_vhost_limits; list_vhosts;
@@ -90,6 +91,10 @@ export const reads: Lines = {
   ),
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
+  list_global_parameters: {
+    tag: (version) => (hasFeature(version, 'mqtt_parameters_only_for_administrators') ? 'administrator' : undefined),
+    mayName: 'policymaker',
+  },
   // These versions show feature flags only to administrators.
   cluster_status: { tag: { '3.8.9': 'administrator', '3.10.8': 'administrator' }, mayName: 'monitoring' },
   list_feature_flags: { tag: { '3.8.9': 'administrator', '3.10.8': 'administrator' } },

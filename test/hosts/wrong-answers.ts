@@ -36,7 +36,7 @@ interface Expected {
 
 function expected(version: string, line: string, how: Line): Expected {
   const { tag, mayName: other, result = 0, overHttp = '3.8.0', overHttpUntil = '99.0.0' } = how;
-  const own = typeof tag === 'object' ? tag[version] : tag;
+  const own = typeof tag === 'function' ? tag(version) : typeof tag === 'object' ? tag[version] : tag;
   const isOverHttp = compareVersions(version, overHttp) >= 0 && compareVersions(version, overHttpUntil) < 0;
   return {
     needed: own ?? declaredTag(line),
