@@ -5,6 +5,15 @@ import { NotOverHttp } from '../errors.js';
 const carriedFields = {
   user: ['name', 'tags'],
   'password of the user': ['password_hash', 'hashing_algorithm'],
+  permission: ['user', 'configure', 'write', 'read'],
+  'topic permission': ['user', 'exchange', 'write', 'read'],
+  'virtual host': ['description', 'tags'],
+  'default queue type of the virtual host': ['default_queue_type'],
+  'set of limits': ['value'],
+  policy: ['name', 'pattern', 'apply-to', 'priority', 'definition'],
+  exchange: ['name', 'type', 'durable', 'auto_delete', 'internal', 'arguments'],
+  queue: ['name', 'durable', 'auto_delete', 'arguments'],
+  binding: ['source', 'destination', 'destination_type', 'routing_key', 'arguments'],
 } as const;
 
 type Kind = keyof typeof carriedFields;
@@ -24,8 +33,13 @@ export function given<Of extends Kind, Item extends Read<Of>>(kind: Of, item: It
   const fields: readonly Field<Of>[] = carriedFields[kind];
   const missing = fields.filter((field) => item[field] === undefined);
   if (missing.length === 0) return item as Given<Of, Item>;
-  const object = item.name === undefined ? `a ${kind}` : `the ${kind} ${JSON.stringify(item.name)}`;
+  const object = item.name === undefined ? `one ${kind}` : `the ${kind} ${JSON.stringify(item.name)}`;
   throw new NotOverHttp(`the HTTP API shows ${object} without ${missing.join(' and ')}, which rabbitctl must keep`, {
     hint: 'This RabbitMQ may be newer than rabbitctl, or a proxy may filter its answers. Update rabbitctl, or give --url the address of a node.',
   });
 }
+
+export const allGiven = <Of extends Kind, Item extends Read<Of>>(
+  kind: Of,
+  items: readonly Item[],
+): readonly Given<Of, Item>[] => items.map((item) => given(kind, item));

@@ -1,4 +1,5 @@
-import { type ManagementApi, path } from './management-api.js';
+import { allGiven } from './given.js';
+import { type ManagementApi, type Path, path } from './management-api.js';
 import { expectList } from './shapes.js';
 
 /** Limit values by name: `max-connections`, `max-channels`, `max-queues` … */
@@ -12,7 +13,7 @@ export interface LimitEntry {
 
 /** Lists the limits of one user or all users. Needs the tag administrator. Throws NotFound. */
 export async function listUserLimits(api: ManagementApi, user?: string): Promise<readonly LimitEntry[]> {
-  return expectList(api, await api.request('GET', user === undefined ? path`user-limits` : path`user-limits/${user}`));
+  return readLimits(api, user === undefined ? path`user-limits` : path`user-limits/${user}`);
 }
 
 /** Sets one limit and keeps the others. Throws DataError if the server rejects it. */
@@ -27,11 +28,12 @@ export async function deleteUserLimit(api: ManagementApi, user: string, limit: s
 
 /** Lists the limits of one virtual host or of all. */
 export async function listVhostLimits(api: ManagementApi, vhost?: string): Promise<readonly LimitEntry[]> {
-  return expectList(
-    api,
-    await api.request('GET', vhost === undefined ? path`vhost-limits` : path`vhost-limits/${vhost}`),
-  );
+  return readLimits(api, vhost === undefined ? path`vhost-limits` : path`vhost-limits/${vhost}`);
 }
+
+/** An entry without its value would pass for "no limits", and a run would restore that. */
+const readLimits = async (api: ManagementApi, where: Path) =>
+  allGiven('set of limits', expectList<LimitEntry>(api, await api.request('GET', where)));
 
 /** Replaces all limits of a virtual host. Throws NotFound, or DataError if the server rejects them. */
 export async function putVhostLimits(api: ManagementApi, vhost: string, limits: LimitValues): Promise<void> {

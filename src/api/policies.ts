@@ -1,5 +1,6 @@
 import { CheckFailed, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
+import type { Given } from './given.js';
 import { type JsonCommandArgument, parseObjectArgument } from './json.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound } from './refusals.js';
@@ -19,13 +20,22 @@ export interface Policy {
   readonly definition?: Readonly<Record<string, unknown>>;
 }
 
-/** The PUT body for a policy. */
+/** The PUT body for a policy. The server would replace an omitted field with its default. */
 export interface PolicyDefinition {
   readonly pattern: string;
   readonly definition: Readonly<Record<string, unknown>>;
-  readonly priority?: number;
-  readonly 'apply-to'?: string;
+  readonly priority: number;
+  readonly 'apply-to': string;
 }
+
+export type WholePolicy = Given<'policy', Policy>;
+
+export const policyBody = ({ pattern, definition, priority, 'apply-to': applyTo }: WholePolicy): PolicyDefinition => ({
+  pattern,
+  definition,
+  priority,
+  'apply-to': applyTo,
+});
 
 /**
  * Lists the policies of one virtual host, or of all visible to the user. Throws NotFound if the virtual host does not

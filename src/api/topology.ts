@@ -1,7 +1,9 @@
 import { collectItems, type Items } from '../async/items.js';
 import { AlreadyExists } from '../errors.js';
+import { given } from './given.js';
 import { printJson } from './json.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
+import type { Queue } from './queues.js';
 import {
   checkDeletableName,
   explainUnencodableError,
@@ -27,6 +29,18 @@ export interface QueueDefinition {
 export interface ExchangeDefinition extends QueueDefinition {
   readonly type: string;
   readonly internal: boolean;
+}
+
+/** Returns what declares a copy of the exchange. Throws NotOverHttp. */
+export function exchangeBody(exchange: Exchange): ExchangeDefinition {
+  const { type, durable, auto_delete, internal, arguments: args } = given('exchange', exchange);
+  return { type, durable, auto_delete, internal, arguments: { ...args } };
+}
+
+/** Returns what declares a copy of the queue. Its own arguments override `added`. Throws NotOverHttp. */
+export function queueBody(queue: Queue, added: DeclareArguments = {}): QueueDefinition {
+  const { durable, auto_delete, arguments: args } = given('queue', queue);
+  return { durable, auto_delete, arguments: { ...added, ...args } };
 }
 
 /** An entry in a list of exchanges. */

@@ -1,4 +1,5 @@
 import { AccessRefused, TagNeeded } from '../api/errors.js';
+import { given } from '../api/given.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { getVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
@@ -81,6 +82,7 @@ export async function changeVhost(
   if (found.status === 'rejected') throw found.reason;
   const { rabbitmq } = version.value;
   const { description, tags, default_queue_type: type, tracing, protected_from_deletion } = found.value;
+  if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) given('virtual host', { ...found.value, ...change });
   const keepsType = type === undefined || type === 'undefined' || hasFeature(rabbitmq, 'queue_type_of_vhost_stays');
   await putVhost(cluster.api, name, {
     ...(description === undefined ? {} : { description }),

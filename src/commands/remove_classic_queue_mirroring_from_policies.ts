@@ -1,3 +1,4 @@
+import { allGiven } from '../api/given.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { UsageError } from '../errors.js';
@@ -30,7 +31,7 @@ export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand
     for (const kind of ['policies', 'operator-policies'] as const) {
       const policies = await listMirroringPolicies(this.context, kind);
       if (policies === undefined) return this.nodeTool();
-      for (const policy of policies) await stopMirroring(this.context, kind, policy);
+      for (const policy of allGiven('policy', policies)) await stopMirroring(this.context, kind, policy);
     }
     const gap = await hiddenVhostsGap(this.cluster.api);
     if (gap !== undefined) throw gap;

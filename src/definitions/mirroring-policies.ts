@@ -2,6 +2,7 @@
 // them can give those queues a length limit or a TTL, which deletes messages.
 
 import { consumerItems } from '../api/connections.js';
+import { allGiven } from '../api/given.js';
 import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
@@ -57,7 +58,10 @@ export async function findMirroringPolicies(
     const all = lists[kind];
     for (const vhost of new Set(all.filter(mirrors).map((policy) => policy.vhost ?? '/'))) {
       const queues = await listQueues(api, vhost, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
-      const policies = all.filter((policy) => policy.vhost === vhost).map(withDefaults);
+      const policies = allGiven(
+        'policy',
+        all.filter((policy) => policy.vhost === vhost),
+      ).map(withDefaults);
       const own = (list: readonly Policy[]) => list.filter((policy) => policy.vhost === vhost);
       const both = { policies: own(lists.policies), operatorPolicies: own(lists['operator-policies']) };
       const leased = await leasedQueues(api, vhost, queues, both, version, queueTypeFor(choices, vhost) === 'quorum');

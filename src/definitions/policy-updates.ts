@@ -1,7 +1,8 @@
 import type { Fields } from '../api/definitions.js';
+import { given } from '../api/given.js';
 import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { getPolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
+import { getPolicy, listPolicies, type Policy, type PolicyKind, policyBody, putPolicy } from '../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
@@ -122,14 +123,10 @@ async function readPolicies(api: ManagementApi, { vhost, kind }: PolicyEdit, not
   return policies.map(stored);
 }
 
-const stored = ({ vhost = '', name = '', pattern = '', definition = {}, ...rest }: Policy): StoredPolicy => ({
-  vhost,
-  name,
-  pattern,
-  definition,
-  priority: rest.priority ?? 0,
-  'apply-to': rest['apply-to'] ?? 'all',
-});
+function stored(read: Policy): StoredPolicy {
+  const policy = given('policy', read);
+  return { vhost: policy.vhost ?? '', name: policy.name, ...policyBody(policy) };
+}
 
 function edited(policy: StoredPolicy, { set, unset, priority = policy.priority }: PolicyEdit): StoredPolicy {
   const kept = Object.entries(policy.definition).filter(([key]) => !unset.includes(key));

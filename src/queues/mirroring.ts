@@ -1,4 +1,12 @@
-import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
+import {
+  deletePolicy,
+  listPolicies,
+  type Policy,
+  type PolicyKind,
+  policyBody,
+  putPolicy,
+  type WholePolicy,
+} from '../api/policies.js';
 import type { Cluster, NodeVersion } from '../cluster/cluster.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { commandToType, migrationAdvice } from '../text/advice.js';
@@ -33,12 +41,12 @@ export async function listMirroringPolicies(
 export async function stopMirroring(
   { cluster: { api } }: MirroringContext,
   kind: PolicyKind,
-  policy: Policy,
+  policy: WholePolicy,
 ): Promise<void> {
-  const { vhost = '', name = '', pattern = '', priority = 0, 'apply-to': applyTo = 'all' } = policy;
+  const { vhost = '', name } = policy;
   const { definition } = withoutMirroring(policy) ?? {};
   if (definition === undefined) return deletePolicy(api, vhost, name, kind);
-  await putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
+  await putPolicy(api, vhost, name, policyBody({ ...policy, definition }), kind);
 }
 
 /** Undefined if no keys remain. */

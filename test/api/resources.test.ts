@@ -40,7 +40,7 @@ function answering(answer: unknown): { api: ManagementApi; seen: Seen[] } {
 }
 
 const rights = { configure: '', write: 'w', read: 'r' };
-const policy = { pattern: '^a', definition: { 'max-length': 1 } };
+const policy = { pattern: '^a', priority: 0, 'apply-to': 'all', definition: { 'max-length': 1 } };
 
 const lists: readonly [string, (api: ManagementApi) => Promise<unknown>, ...Seen][] = [
   ['listNodes', (api) => listNodes(api, ['name', 'running']), 'GET', 'nodes', { query: { columns: 'name,running' } }],

@@ -21,7 +21,7 @@ const world: Answers = {
   'GET queues/%2F': [orders],
   'GET exchanges/%2F': [],
 };
-const other = { pattern: '^ord', priority: 1, definition: { 'queue-version': 2 } };
+const other = { pattern: '^ord', 'apply-to': 'all', priority: 1, definition: { 'queue-version': 2 } };
 
 function contextOf(answers: Answers, name = 'new') {
   const notes: string[] = [];

@@ -1,11 +1,20 @@
 import { isDeepStrictEqual } from 'node:util';
+import { allGiven, given } from '../../api/given.js';
 import { listVhostLimits, putVhostLimits, setConnectionLimit } from '../../api/limits.js';
 import { deleteParameter, putParameter } from '../../api/parameters.js';
 import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.js';
-import { listPolicies, type Policy } from '../../api/policies.js';
+import { listPolicies, type Policy, type WholePolicy } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { declareExchange, declareQueue, exchangeItems, hasVoidValue, listExchangeNames } from '../../api/topology.js';
+import {
+  declareExchange,
+  declareQueue,
+  exchangeBody,
+  exchangeItems,
+  hasVoidValue,
+  listExchangeNames,
+  queueBody,
+} from '../../api/topology.js';
 import { getVhost, putVhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
 import { type PolicyWrite, refuseDeletions } from '../../definitions/policy-losses.js';
@@ -65,7 +74,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   const { api, record } = run;
   const { vhost, copies, defaultQueueType: type } = record;
   await run.save();
-  const { description = '', tags = [] } = await getVhost(api, vhost);
+  const { description, tags } = given('virtual host', await getVhost(api, vhost));
   await demandWholeVhost(api, into, commandToType);
   await putVhost(api, into, {
     description,
@@ -76,29 +85,29 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   const converted = new Map(record.queues.map((queue) => [queue.name, queue.arguments]));
   const others = [...present.values()].filter(({ name = '' }) => !converted.has(name));
   const lasting = [...present.values()].filter(isCopied);
-  const declared = lasting.map((queue) => ({
+  const declared = allGiven('queue', lasting).map((queue) => ({
     ...queue,
-    arguments: converted.get(queue.name ?? '') ?? { ...queue.arguments },
+    arguments: converted.get(queue.name) ?? queue.arguments,
   }));
   await demandLeaders(run, into);
   await copyTopology(run, [vhost, into], declared, { whole: true });
   await saveRings(run);
   await restoreRings(run, into);
-  const writes: (PolicyWrite & { readonly policy: Policy })[] = [];
+  const writes: (PolicyWrite & { readonly policy: WholePolicy })[] = [];
   for (const kind of policyKinds) {
-    const originals = (await listPolicies(api, vhost, kind)).filter(
+    const originals = allGiven('policy', await listPolicies(api, vhost, kind)).filter(
       (policy) => kind !== 'policies' || !isSuperseded(policy, record, others),
     );
     // The broker can give a new virtual host its default operator policies, and refuse to change them.
-    const given = (await listPolicies(api, into, kind)).map(withDefaults);
+    const defaults = (await listPolicies(api, into, kind)).map(withDefaults);
     for (const policy of [...originals, ...copies.filter((copy) => copy.kind === kind)]) {
-      if (given.some((other) => isDeepStrictEqual(other, withDefaults(policy)))) continue;
+      if (defaults.some((other) => isDeepStrictEqual(other, withDefaults(policy)))) continue;
       // An upgraded node keeps the keys for mirroring, but refuses them in a new policy.
       const kept = hasFeature(run.version, 'mirrored_queues')
         ? { ...policy.definition }
         : without(/^ha-/, policy.definition);
       const definition = Object.keys(kept).length > 0 ? kept : noLimit;
-      writes.push({ kind, vhost: into, name: policy.name ?? '', policy: { ...policy, definition } });
+      writes.push({ kind, vhost: into, name: policy.name, policy: { ...policy, definition } });
     }
   }
   // The plan demands a new virtual host, but somebody may have filled it while the run was paused.
@@ -145,19 +154,14 @@ export async function copyTopology(
   const wanted = (await collectItems(exchangeItems(api, from)))
     .filter(isDeclarable)
     .filter(({ name = '' }) => !exchanges.has(name) && (whole || sources.has(name)));
-  await run.each(
-    'copying exchanges',
-    wanted,
-    async ({ name = '', type = '', durable = true, auto_delete = false, internal = false, arguments: args }) => {
-      await declareExchange(api, to, name, { type, durable, auto_delete, internal, arguments: { ...args } });
-      exchanges.add(name);
-    },
-  );
-  await run.each('copying queues', queues, (queue) => {
-    const { name = '', durable = true, auto_delete = false } = queue;
+  await run.each('copying exchanges', allGiven('exchange', wanted), async (exchange) => {
+    await declareExchange(api, to, exchange.name, exchangeBody(exchange));
+    exchanges.add(exchange.name);
+  });
+  await run.each('copying queues', allGiven('queue', queues), (queue) => {
     // Otherwise the default queue type would decide.
-    const type = hasFeature(run.version, 'default_queue_type') && { 'x-queue-type': typeOfQueue(queue) };
-    return declareQueue(api, to, name, { durable, auto_delete, arguments: { ...type, ...queue.arguments } });
+    const type = hasFeature(run.version, 'default_queue_type') ? { 'x-queue-type': typeOfQueue(queue) } : {};
+    return declareQueue(api, to, queue.name, queueBody(queue, type));
   });
   await run.each('copying bindings', await missingBindings(run, to, bindings), async (binding) => {
     const { source = '', destination = '', destination_type } = binding;
@@ -213,9 +217,8 @@ async function copyAccess(run: MigrationRun, into: string): Promise<void> {
   if (Object.keys(limits).length > 0) await putVhostLimits(api, into, limits);
   await run.each(
     'copying topic permissions',
-    await listVhostTopicPermissions(api, vhost),
-    ({ user = '', exchange = '', write = '', read = '' }) =>
-      putTopicPermission(api, into, user, { exchange, write, read }),
+    allGiven('topic permission', await listVhostTopicPermissions(api, vhost)),
+    ({ user, exchange, write, read }) => putTopicPermission(api, into, user, { exchange, write, read }),
   );
   const permissions = (await listVhostPermissions(api, vhost)).flatMap((row) => {
     const loan = borrowed.find((entry) => entry.vhost === vhost && entry.user === row.user);

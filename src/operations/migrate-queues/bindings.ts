@@ -1,5 +1,6 @@
 // Reads, records and adds the bindings of a migration's queues.
 
+import { allGiven } from '../../api/given.js';
 import { type Binding, hasVoidValue, listBindings } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import { CheckFailed } from '../../errors.js';
@@ -45,7 +46,7 @@ export async function saveBindings(run: MigrationRun, queues: readonly PlannedQu
 export async function explicitBindings({ api, lists }: MigrationRun, vhost: string): Promise<readonly Binding[]> {
   const columns = ['source', 'destination', 'destination_type', 'routing_key', 'arguments'];
   const all = await lists.share(`bindings ${vhost}`, () => listBindings(api, vhost, columns));
-  return all.filter(({ source = '' }) => source !== '' && !isTemporary({ name: source }));
+  return allGiven('binding', all).filter(({ source }) => source !== '' && !isTemporary({ name: source }));
 }
 
 /** Binding twice is not harmless: an old consistent-hash exchange would double the queue's share. */

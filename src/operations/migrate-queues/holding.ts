@@ -5,7 +5,14 @@ import { printJson } from '../../api/json.js';
 import { connectionLimit } from '../../api/limits.js';
 import { getMessages } from '../../api/messages.js';
 import { hasReadOnlyOperatorPolicies } from '../../api/overview.js';
-import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
+import {
+  deletePolicy,
+  listPolicies,
+  type PolicyKind,
+  policyBody,
+  putPolicy,
+  type WholePolicy,
+} from '../../api/policies.js';
 import { deleteQueue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
 import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
@@ -162,9 +169,13 @@ export const declareDurable = (
   node?: string,
 ): Promise<void> => declareQueue(api, record.vhost, name, { durable: true, auto_delete: false, arguments: args, node });
 
-export function writePolicy({ api }: MigrationRun, vhost: string, policy: Policy, kind?: PolicyKind): Promise<void> {
-  const { name = '', pattern = '', definition = {}, priority = 0, 'apply-to': applyTo = 'all' } = policy;
-  return putPolicy(api, vhost, name, { pattern, definition, priority, 'apply-to': applyTo }, kind);
+export function writePolicy(
+  { api }: MigrationRun,
+  vhost: string,
+  policy: WholePolicy,
+  kind?: PolicyKind,
+): Promise<void> {
+  return putPolicy(api, vhost, policy.name, policyBody(policy), kind);
 }
 
 export async function putHoldingPolicy(run: MigrationRun, kind: PolicyKind): Promise<void> {

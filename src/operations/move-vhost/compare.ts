@@ -40,7 +40,7 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
   const exchanges = source.exchanges.filter(
     (one) => isDeclarable(one) && !isOwnObject('exchanges', one) && accepts('exchanges', one, `exchange ${one.name}`),
   );
-  const types = new Map([...target.exchanges, ...exchanges].map(({ name, type }) => [name, type]));
+  const types = new Map<unknown, string>([...target.exchanges, ...exchanges].map(({ name, type }) => [name, type]));
   const queueNames = new Set<unknown>(queues.map(({ name }) => name));
   const exists = (name: string | undefined) => types.has(name) || (!target.vhost && isBuiltInExchange(name));
   const bindings = source.bindings.filter(

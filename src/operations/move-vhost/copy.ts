@@ -1,17 +1,17 @@
 // Gives one side the definitions of the other. It deletes no queue, exchange, binding or user.
 
+import { given } from '../../api/given.js';
 import { deleteUserLimit, deleteVhostLimits, listVhostLimits, putUserLimit, putVhostLimits } from '../../api/limits.js';
 import { listNodes } from '../../api/nodes.js';
 import { deleteTopicPermissions, type Permission, putTopicPermission } from '../../api/permissions.js';
-import { deletePolicy, putPolicy } from '../../api/policies.js';
-import { type Binding, declareExchange, declareQueue } from '../../api/topology.js';
+import { deletePolicy, policyBody, putPolicy } from '../../api/policies.js';
+import { type Binding, declareExchange, declareQueue, exchangeBody, queueBody } from '../../api/topology.js';
 import { existingPasswordFields, putUser, tagsOf } from '../../api/users.js';
 import { putVhost } from '../../api/vhosts.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { canonicalJson } from '../../definitions/defined-objects.js';
 import { kindSpecs } from '../../definitions/document.js';
 import { CheckFailed } from '../../errors.js';
-import { withDefaults } from '../../queues/quorum/policies.js';
 import { readRoutes } from '../../queues/rules/routes.js';
 import { consentTo, liftAccepted } from '../../runs/engine/consent.js';
 import { addBinding, bindAgain, lacking } from '../../runs/vhosts/bindings.js';
@@ -70,8 +70,9 @@ const hasOwnType = ({ vhost }: Definitions): boolean => ![undefined, 'undefined'
 export async function copyPolicies(to: Side, { policyWrites, settings }: Comparison): Promise<void> {
   const { api, vhost } = to;
   for (const { name, kind, policy } of policyWrites) {
-    const { name: _, ...body } = withDefaults(policy ?? {});
-    await (policy ? putPolicy(api, vhost, name, body, kind) : deletePolicy(api, vhost, name, kind));
+    await (policy
+      ? putPolicy(api, vhost, name, policyBody(given('policy', policy)), kind)
+      : deletePolicy(api, vhost, name, kind));
   }
   // The old limit could refuse the queues. The new one follows them.
   if (settings.changes.some(({ kind, name, replaces }) => kind === 'limit' && name === 'max-queues' && replaces))
@@ -105,24 +106,16 @@ type Topology = Pick<Comparison['missing'], 'exchanges' | 'queues' | 'bindings'>
 
 export async function copyTopology(to: Side, missing: Topology): Promise<void> {
   const { api, vhost } = to;
-  await to.each('copying exchanges', missing.exchanges, (exchange) => {
-    const { name = '', type = '', durable = true, auto_delete = false, internal = false } = exchange;
-    const body = { type, durable, auto_delete, internal, arguments: { ...exchange.arguments } };
-    return declareExchange(api, vhost, name, body);
-  });
+  await to.each('copying exchanges', missing.exchanges, (exchange) =>
+    declareExchange(api, vhost, exchange.name, exchangeBody(exchange)),
+  );
   // Otherwise the node that answers would get all queues.
   const members =
     missing.queues.length === 0 ? [] : (await listNodes(api, ['name', 'running'])).filter(({ running }) => running);
   await to.each('copying queues', [...missing.queues.entries()], ([index, { name, type, definition }]) => {
-    const { durable = true, auto_delete = false } = definition;
-    const typed = hasFeature(to.version, 'default_queue_type') && { 'x-queue-type': type };
+    const typed = hasFeature(to.version, 'default_queue_type') ? { 'x-queue-type': type } : {};
     const node = members[index % members.length]?.name;
-    return declareQueue(api, vhost, name, {
-      durable,
-      auto_delete,
-      node,
-      arguments: { ...typed, ...definition.arguments },
-    });
+    return declareQueue(api, vhost, name, { ...queueBody(definition, typed), node });
   });
   await to.each('copying bindings', missing.bindings, (binding) => addBinding(to, vhost, binding));
 }
@@ -145,7 +138,7 @@ export async function copyAccess(to: Side, source: Definitions, { missing, setti
   const changes = (kind: Setting['kind']) => settings.changes.filter((one) => one.kind === kind);
   for (const { name, value } of changes('limit')) await setLimit(to, name, value);
   await to.each('copying users', missing.users, (user) =>
-    putUser(api, user.name ?? '', { tags: tagsOf(user).join(), ...existingPasswordFields(user) }),
+    putUser(api, user.name, { tags: tagsOf(user).join(), ...existingPasswordFields(user) }),
   );
   await to.each(
     'copying limits',

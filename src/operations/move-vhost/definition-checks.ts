@@ -147,7 +147,7 @@ function users({ options: { vhost, from, to }, source, target, comparison }: Jud
     ...target.users.filter(isAdministrator).map(({ name }) => name),
   ]);
   const { namesakes, missing, queues } = comparison;
-  const present = new Set(target.permissions.map(({ user }) => user));
+  const present = new Set<unknown>(target.permissions.map(({ user }) => user));
   const isNew = ({ user }: Permission) => !present.has(user);
   const bound = new Set(source.bindings.map(({ destination }) => destination));
   return [

@@ -1,5 +1,6 @@
 // Reads the definitions of a virtual host. An export would lack the temporary queues, which show what clients declare.
 
+import { allGiven, type Given, given } from '../../api/given.js';
 import { type LimitValues, listUserLimits, listVhostLimits } from '../../api/limits.js';
 import { hasReadOnlyOperatorPolicies } from '../../api/overview.js';
 import {
@@ -27,11 +28,11 @@ export interface Definitions extends VhostPolicies {
   readonly vhost: Vhost | undefined;
   readonly limits: LimitValues;
   /** Those of the whole cluster. They may lack their password hashes, unless these were asked for. */
-  readonly users: readonly User[];
+  readonly users: readonly Given<'user', User>[];
   readonly userLimits: ReadonlyMap<string | undefined, LimitValues | null | undefined>;
-  readonly permissions: readonly Permission[];
-  readonly topicPermissions: readonly TopicPermission[];
-  readonly exchanges: readonly Exchange[];
+  readonly permissions: readonly Given<'permission', Permission>[];
+  readonly topicPermissions: readonly Given<'topic permission', TopicPermission>[];
+  readonly exchanges: readonly Given<'exchange', Exchange>[];
   readonly queues: readonly QueueFacts[];
   /** Without those of the default exchange. */
   readonly bindings: readonly Binding[];
@@ -59,7 +60,7 @@ export function withRecord(read: Definitions, record: MoveRecord | undefined, pe
   return { ...read, limits, isClosed: true, ...back };
 }
 
-/** Throws API errors. `withHashes` can cost a part of an export. */
+/** Throws API errors, and NotOverHttp if an object could not be copied as it is. `withHashes` can cost a part of an export. */
 export async function readDefinitions(
   cluster: Cluster,
   name: string,
@@ -86,20 +87,24 @@ export async function readDefinitions(
         readVhostPolicies(api, name),
       ])
     : [];
+  if (vhost && hasFeature(version, 'vhost_metadata_over_http')) given('virtual host', vhost);
+  if (vhost && hasFeature(version, 'queue_type_of_vhost_over_http'))
+    given('default queue type of the virtual host', vhost);
+  for (const { definition } of queues?.values() ?? []) given('queue', definition);
   return {
     version,
     vhost,
     isHosted,
-    users,
+    users: allGiven('user', users),
     usersElsewhere: new Set(everywhere.filter((row) => row.vhost !== name).map(({ user }) => user)),
     userLimits: new Map(userLimits.map(({ user, value }) => [user, value])),
     limits: { ...limits?.[0]?.value },
-    permissions: permissions.filter(({ user }) => !isRelayUser(user)),
-    topicPermissions,
-    exchanges,
+    permissions: allGiven('permission', permissions).filter(({ user }) => !isRelayUser(user)),
+    topicPermissions: allGiven('topic permission', topicPermissions),
+    exchanges: allGiven('exchange', exchanges),
     queues: [...(queues?.values() ?? [])],
-    bindings: bindings.filter(({ source }) => source !== ''),
-    policies: policies?.policies ?? [],
-    operatorPolicies: policies?.operatorPolicies ?? [],
+    bindings: allGiven('binding', bindings).filter(({ source }) => source !== ''),
+    policies: allGiven('policy', policies?.policies ?? []),
+    operatorPolicies: allGiven('policy', policies?.operatorPolicies ?? []),
   };
 }

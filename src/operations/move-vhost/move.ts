@@ -175,7 +175,9 @@ export class Move {
     const { missing } = comparison;
     await copyPolicies(this.target, comparison);
     await copyTopology(this.target, missing);
-    const rings = new Set(source.exchanges.filter(({ type }) => type === hashExchangeType).map(({ name }) => name));
+    const rings = new Set<unknown>(
+      source.exchanges.filter(({ type }) => type === hashExchangeType).map(({ name }) => name),
+    );
     if (this.#hasOrderedRings ? missing.bindings.some((one) => rings.has(one.source)) : rings.size > 0)
       await copyRings(this.source, this.target, [...target.bindings, ...missing.bindings], options.definitionsOnly);
     this.#hasOrderedRings = true;

@@ -83,7 +83,7 @@ function settingsOf(side: Definitions, users: ReadonlySet<string | undefined>, i
         ([name, value]) => ({ kind: 'user-limit', name, user, value }) as const,
       ),
     ),
-    ...side.topicPermissions.flatMap(({ user = '', exchange: name = '', write = '', read = '' }) =>
+    ...side.topicPermissions.flatMap(({ user, exchange: name, write, read }) =>
       users.has(user) ? { kind: 'topic-permission' as const, name, user, value: { write, read } } : [],
     ),
   ];

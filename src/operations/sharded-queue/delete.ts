@@ -1,7 +1,8 @@
+import { given } from '../../api/given.js';
 import { printJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import { isFound } from '../../api/refusals.js';
-import { type Binding, deleteExchange } from '../../api/topology.js';
+import { type Binding, deleteExchange, exchangeBody, queueBody } from '../../api/topology.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
@@ -145,16 +146,19 @@ async function withFreshCounts(
 }
 
 function recordLayout({ vhost, name }: ShardingOptions, { exchange, shards, bindings }: Topology): ShardLayout {
-  const common = ({ durable, auto_delete, arguments: table }: Queue) => ({ durable, auto_delete, arguments: table });
   return {
     vhost,
     name,
-    ...(exchange && { exchange: printJson({ ...common(exchange), type: exchange.type, internal: exchange.internal }) }),
-    shards: shards.map((shard) => ({ name: shard.name, node: shard.node ?? '', definition: printJson(common(shard)) })),
+    ...(exchange && { exchange: printJson(exchangeBody(exchange)) }),
+    shards: shards.map((shard) => ({
+      name: shard.name,
+      node: shard.node ?? '',
+      definition: printJson(queueBody(shard)),
+    })),
     bindings: shards.flatMap(({ name: shard }) =>
       bindings
         .filter(({ destination }) => destination === shard)
-        .map(({ routing_key: weight = '1' }) => ({ shard, weight })),
+        .map((binding) => ({ shard, weight: given('binding', binding).routing_key })),
     ),
   };
 }

@@ -252,6 +252,11 @@ export const withDefaults = (policy: Policy): FullPolicy => ({
 export async function reassignPolicies(api: ManagementApi, vhost: string, version: string): Promise<void> {
   if (hasFeature(version, 'policy_keys_by_queue_type')) return;
   const name = 'rabbitctl-reassign';
-  await putPolicy(api, vhost, name, { pattern: '^$', 'apply-to': 'queues', definition: { 'max-length': 1 } });
+  await putPolicy(api, vhost, name, {
+    pattern: '^$',
+    'apply-to': 'queues',
+    priority: 0,
+    definition: { 'max-length': 1 },
+  });
   await deletePolicy(api, vhost, name);
 }

@@ -1,3 +1,4 @@
+import { given } from '../../api/given.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { isFound } from '../../api/refusals.js';
 import { type Binding, type BindingEnds, bind, bindingsBetween, sameArguments, unbind } from '../../api/topology.js';
@@ -13,8 +14,14 @@ export function lacking(current: readonly Binding[], wanted: readonly Binding[])
   );
 }
 
-export const addBinding = ({ api }: { readonly api: ManagementApi }, vhost: string, binding: Binding): Promise<void> =>
-  bind(api, endsOf(vhost, binding), { routing_key: binding.routing_key ?? '', arguments: { ...binding.arguments } });
+export async function addBinding(
+  { api }: { readonly api: ManagementApi },
+  vhost: string,
+  binding: Binding,
+): Promise<void> {
+  const { routing_key, arguments: args } = given('binding', binding);
+  await bind(api, endsOf(vhost, binding), { routing_key, arguments: { ...args } });
+}
 
 /** Makes a binding again, which moves it to the end of its hash ring. The exchange needs another binding meanwhile. */
 export async function bindAgain(run: { readonly api: ManagementApi }, vhost: string, binding: Binding): Promise<void> {
@@ -24,12 +31,10 @@ export async function bindAgain(run: { readonly api: ManagementApi }, vhost: str
   await addBinding(run, vhost, binding);
 }
 
-const endsOf = (vhost: string, { source = '', destination = '', destination_type }: Binding): BindingEnds => ({
-  vhost,
-  source,
-  destination,
-  destination_type: destination_type === 'queue' ? 'queue' : 'exchange',
-});
+function endsOf(vhost: string, binding: Binding): BindingEnds {
+  const { source, destination, destination_type } = given('binding', binding);
+  return { vhost, source, destination, destination_type: destination_type === 'queue' ? 'queue' : 'exchange' };
+}
 
 export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
   const groups = new Map<string, T[]>();

@@ -1,5 +1,6 @@
 // Removes, borrows and restores the permissions of a virtual host. The record of the run has each change before the broker.
 
+import { allGiven, given } from '../../api/given.js';
 import { connectionLimit } from '../../api/limits.js';
 import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.js';
 import { isFound } from '../../api/refusals.js';
@@ -10,7 +11,7 @@ import type { SavedAccess, VhostRun } from './vhost-run.js';
 /** Records the permissions and the connection limit, with those that an earlier attempt has removed. Returns the present ones. */
 export async function saveAccess(run: VhostRun, vhost: string): Promise<readonly Permission[]> {
   const { api, record } = run;
-  const present = await listVhostPermissions(api, vhost);
+  const present = allGiven('permission', await listVhostPermissions(api, vhost));
   const saved = record.access ?? {
     vhost,
     since: run.engine.clock.now(),
@@ -36,7 +37,7 @@ export async function restorePermissions(run: VhostRun, { vhost, permissions }: 
 }
 
 export async function grant(run: VhostRun, vhost: string, permission: Permission): Promise<void> {
-  const { user = '', configure = '', write = '', read = '' } = permission;
+  const { user, configure, write, read } = given('permission', permission);
   if (await isFound(getUser(run.api, user))) await putPermission(run.api, vhost, user, { configure, write, read });
   else run.warn(`user ${user} no longer exists, so it gets no permissions in ${vhost}`);
 }
@@ -47,7 +48,7 @@ export async function borrowPermissions(run: VhostRun, vhost: string): Promise<v
   // The permissions of an external user are not in RabbitMQ's database.
   if (!(await isFound(getVhost(api, vhost))) || !(await isFound(getUser(api, user)))) return;
   const isOwn = (row: Permission) => row.user === user && row.vhost === vhost;
-  const present = (await listVhostPermissions(api, vhost)).find(isOwn);
+  const present = allGiven('permission', await listVhostPermissions(api, vhost)).find(isOwn);
   if ([present?.configure, present?.write, present?.read].every((pattern) => pattern === '.*')) return;
   const { borrowed = [], access } = run.record;
   const before = present ?? access?.permissions.find(isOwn);

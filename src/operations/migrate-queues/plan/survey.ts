@@ -7,6 +7,7 @@ import {
   listClientConnections,
 } from '../../../api/connections.js';
 import { listFeatureFlags } from '../../../api/feature-flags.js';
+import { allGiven } from '../../../api/given.js';
 import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
 import type { ManagementApi } from '../../../api/management-api.js';
 import { type ClusterNode, listNodes } from '../../../api/nodes.js';
@@ -223,6 +224,11 @@ async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: bool
     hasStatistics ? collectItems(consumerItems(api, name)) : [],
     readRoutes(api, name),
   ]);
+  // A migration writes all these again, some after it has deleted them.
+  allGiven('queue', queues);
+  allGiven('policy', [...policies, ...operatorPolicies]);
+  allGiven('permission', permissions);
+  for (const { bindings } of routes.values()) allGiven('binding', bindings);
   const defaultQueueType = defaultQueueTypeOf(vhost);
   const withheld = await findWithheld(api, name, queues, hasStatistics ? systemClock.sleep : undefined);
   return { name, defaultQueueType, queues, withheld, policies, operatorPolicies, permissions, consumers, routes };
