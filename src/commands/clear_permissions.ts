@@ -10,7 +10,7 @@ export default class ClearPermissions extends BaseCommand<typeof ClearPermission
   static override readonly section = 'access_control';
   static override summary = 'Revokes the permissions of a user in a virtual host';
   static override description =
-    'The user can no longer connect to the virtual host, and its connected clients start to be refused. To undo this, use `set_permissions`; `list_user_permissions` shows the present patterns.';
+    'The user can no longer connect to the virtual host. From RabbitMQ 4.3.9 and 4.4.2 its connections there are closed; before, its connected clients start to be refused. To undo this, use `set_permissions`; `list_user_permissions` shows the present patterns.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -29,7 +29,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override readonly section = 'definitions';
   static override summary = 'Imports definitions from a file, or from stdin';
   static override description =
-    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. An imported policy also applies to existing queues, and can drop their messages. A failed import is not undone. --dry-run shows what would change, and `export_definitions` saves the present state.';
+    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. An imported policy also applies to existing queues, and can drop their messages. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone. --dry-run shows what would change, and `export_definitions` saves the present state.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override mayEndLogin = true;

@@ -1,3 +1,4 @@
+import { permissionChangeText } from '../versions/permission-changes.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
@@ -6,6 +7,7 @@ import { nothing, type Result } from '../format/result.js';
 export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
   static override readonly section = 'access_control';
   static override summary = 'Sets what a user may configure, write and read in a virtual host';
+  static override description = `${permissionChangeText} Setting the same patterns again closes nothing.`;
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -1,3 +1,4 @@
+import { permissionChangeText } from '../versions/permission-changes.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
@@ -11,6 +12,7 @@ import { nothing, type Result } from '../format/result.js';
 export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermissionsGlobally> {
   static override readonly section = 'access_control';
   static override summary = 'Sets what a user may configure, write and read in every existing virtual host';
+  static override description = `${permissionChangeText} Setting the same patterns again closes nothing.`;
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

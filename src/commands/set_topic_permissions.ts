@@ -1,3 +1,4 @@
+import { permissionChangeText } from '../versions/permission-changes.js';
 import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
@@ -6,6 +7,7 @@ import { nothing, type Result } from '../format/result.js';
 export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {
   static override readonly section = 'access_control';
   static override summary = 'Sets the routing keys that a user may publish and bind with on a topic exchange';
+  static override description = `${permissionChangeText} That includes a new topic permission.`;
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;

@@ -1,3 +1,4 @@
+import { permissionChangeText } from '../versions/permission-changes.js';
 import { type Refusal, withoutNames } from '../checks/applications/refusal.js';
 import { lacksAccess } from '../checks/applications/refusal-advice.js';
 import { shownName } from '../format/visible.js';
@@ -24,7 +25,7 @@ export function missingAccessAdvice(refusal: Refusal): readonly string[] {
     ];
   if (lacksAccess(refusal) && /access to (queue|exchange) /.test(withoutNames(cause)))
     return [
-      `If ${who} should have that access, widen its permissions. Replace CONFIGURE, WRITE and READ with patterns that include its present ones: ${commandToType('set_permissions', [user, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
+      `If ${who} should have that access, widen its permissions. ${permissionChangeText} Replace CONFIGURE, WRITE and READ with patterns that include its present ones: ${commandToType('set_permissions', [user, 'CONFIGURE', 'WRITE', 'READ'], { vhost })}`,
     ];
   const [, kind, name] = /^no (queue|exchange) '(.+)' in vhost '.*'$/s.exec(cause) ?? [];
   if (code !== '404' || name === undefined || name.startsWith('amq.')) return [];

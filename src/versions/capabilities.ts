@@ -208,6 +208,8 @@ export const features = {
 
   // Users and permissions. Source: rabbit_password and rabbit_auth_backend_internal.
   pbkdf2_passwords: { since: '4.4.0' },
+  // Also a new topic permission, and clearing a permission. The same patterns again, or a first permission, close nothing.
+  permission_changes_disconnect: { since: ['4.3.9', '4.4.2'] },
 
   // Clients and messages. Source: the release notes.
   // AMQP 1.0 is part of the broker: it has new addresses, and a reader of AMQP 0-9-1 loses some of its properties.

@@ -186,6 +186,11 @@ const caveats: readonly UpgradeCaveat[] = [
       'the HTTP API returns at most 1,000 messages for one fetch from a queue, refuses to publish during an alarm, and needs the tag administrator for some runtime parameters. Check the scripts that use it',
   },
   {
+    applies: crosses({ since: '4.3.9', until: '4.4.0', againSince: '4.4.2' }),
+    message:
+      "changing or clearing a user's permissions, or setting its topic permissions, closes that user's connections to the virtual host, even if the change allows more. Check the scripts and definition files that set permissions",
+  },
+  {
     applies: crosses({ since: '4.4.0' }),
     message:
       'messages that were stored by 3.13 or earlier lose their AMQP 1.0 sections, and such stream entries lose their delivery mode, priority and expiration. If that matters, consume them before the upgrade',

@@ -60,7 +60,7 @@ async function setShovelsPaused(run: MigrationRun, vhost: string, paused: boolea
     const ends = Object.values(uris)
       .flat()
       .flatMap((uri) => localVhostOf(uri) ?? []);
-    for (const needed of new Set([home, ...ends])) await borrowPermissions(run, needed);
+    for (const needed of new Set([home, ...ends])) await borrowPermissions(run, needed, { toEnter: true });
     await putParameter(run.api, { component: 'shovel', vhost: home, name, value: { ...before, ...uris } });
     run.engine.emit({ event: 'note', message: `shovel ${name} in ${home} is ${paused ? 'paused' : 'started again'}` });
   }

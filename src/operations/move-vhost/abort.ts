@@ -228,7 +228,7 @@ async function returnMessages(source: Side, target: Side, isRepeated: boolean): 
   let balance: string | undefined;
   try {
     await source.always('move-back', async () => {
-      await borrowPermissions(source, vhost);
+      await borrowPermissions(source, vhost, { toEnter: true });
       if (source.record.closed)
         balance = await transfer
           .untilEmpty({ timeout: patience })

@@ -1,5 +1,7 @@
 // Judges whether the clients of the source will work on the target, and whether it has clients of its own.
 
+import type { ClientConnection } from '../../api/connections.js';
+import { permitsAll } from '../../queues/rules/entrance.js';
 import { findAmqp10Use } from '../../amqp/amqp10.js';
 import { listClientConnections, listConnections } from '../../api/connections.js';
 import { getListeners, hasStatisticsDisabled } from '../../api/overview.js';
@@ -57,6 +59,27 @@ export async function clientVerdicts(survey: MoveSurvey): Promise<readonly Verdi
       'the target has no clients yet',
     ),
   ];
+}
+
+/** A rehearsal and a move of the last messages leave the target open, but may change permissions there. */
+export function disconnectedByPermissions(
+  { options: { vhost, to, definitionsOnly }, target, comparison, login }: Judged,
+  connections: readonly ClientConnection[],
+): readonly Verdict[] {
+  if (!hasFeature(target.version, 'permission_changes_disconnect')) return [];
+  const copied = [
+    ...comparison.missing.permissions,
+    ...comparison.settings.changes.filter(({ kind, value }) => kind === 'topic-permission' && value !== undefined),
+  ];
+  const widened = target.permissions.filter((row) => row.user === login && !permitsAll(row));
+  const users = new Set([...widened, ...(definitionsOnly ? copied : [])].map(({ user }) => user));
+  const found = about(
+    'blocker',
+    connections.filter((one) => one.vhost === vhost && users.has(one.user)).map((one) => ({ name: connectionText(one) })),
+    `this run changes the permissions of their users, so RabbitMQ ${target.version} disconnects these clients of ${to}`,
+    'They can connect again at once, but lose their exclusive and auto-delete queues.',
+  );
+  return toVerdicts('target-clients', liftedBy('target-clients', found), '');
 }
 
 /** The way back takes the whole virtual host, also what the first move had not brought. */

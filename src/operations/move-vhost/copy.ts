@@ -152,7 +152,7 @@ export async function copyAccess(to: Side, source: Definitions, { missing, setti
       ? deleteTopicPermissions(api, vhost, user, exchange)
       : putTopicPermission(api, vhost, user, { exchange, ...(value as { write: string; read: string }) }),
   );
-  // The run needs its own full permissions until its end.
+  // The run needs its own full permissions until the target opens.
   const before = source.permissions.find(({ user }) => user === to.user);
   if (before !== undefined) await lend(to, before);
   const others = missing.permissions.filter((row) => row !== before);

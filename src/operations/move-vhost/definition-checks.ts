@@ -1,5 +1,6 @@
 // Judges what the target would make of the definitions. The plan shows this, and the run repeats it before each copy.
 
+import { permissionChangeText } from '../../versions/permission-changes.js';
 import type { Permission } from '../../api/permissions.js';
 import { asRecord } from '../../api/shapes.js';
 import { tagsOf } from '../../api/users.js';
@@ -10,7 +11,7 @@ import { canonicalJson } from '../../definitions/defined-objects.js';
 import { hasKeys, kindSpecs, withoutKeys } from '../../definitions/document.js';
 import { isOwnObject } from '../../definitions/own-objects.js';
 import { noLimit } from '../../queues/quorum/policies.js';
-import { refusedRetries } from '../../queues/rules/entrance.js';
+import { permitsAll, refusedRetries } from '../../queues/rules/entrance.js';
 import { policyDefinitionOf } from '../../queues/rules/policy.js';
 import { bytesIn, lengthLimitsOf } from '../../queues/rules/room.js';
 import { bindingText } from '../../queues/rules/routes.js';
@@ -48,11 +49,12 @@ export const definitionVerdicts = (judged: Judged): readonly Verdict[] => [
 export function withPermission({ options: { vhost, to }, target, login = '' }: Judged, advice: string): string {
   const row = target.permissions.find(({ user }) => user === login);
   const rights = [row?.configure ?? '', row?.write ?? '', row?.read ?? ''];
-  if (!target.users.some(({ name }) => name === login) || rights.every((one) => one === '.*')) return advice;
+  if (!target.users.some(({ name }) => name === login) || permitsAll(row)) return advice;
   const restore = commandInCluster(to, row ? 'set_permissions' : 'clear_permissions', [login, ...(row ? rights : [])], {
     vhost,
   });
   return lines(
+    row && permissionChangeText,
     `Your user needs a permission first: ${commandInCluster(to, 'set_permissions', [login, '.*', '.*', '.*'], { vhost })}`,
     advice,
     `Then take that permission back: ${restore}`,

@@ -92,7 +92,7 @@ export class Move {
     });
     await source.always('last-messages', async () => {
       const before = this.#transfer.total;
-      await borrowPermissions(target, vhost);
+      await borrowPermissions(target, vhost, { toEnter: true });
       await source.close();
       await this.#transfer.untilEmpty({ settles: true });
       const late = this.#transfer.total - before;

@@ -1,3 +1,4 @@
+import { listClientConnections } from '../../api/connections.js';
 import { listNodes } from '../../api/nodes.js';
 import { getGlobalParameter, listParameters } from '../../api/parameters.js';
 import { listQueues } from '../../api/queues.js';
@@ -24,7 +25,7 @@ import { allowedBy } from '../../runs/vhosts/findings.js';
 import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
 import { sizeText } from '../../runs/vhosts/node-room.js';
 import { commandInCluster } from '../../text/advice.js';
-import { clientVerdicts } from './client-checks.js';
+import { clientVerdicts, disconnectedByPermissions } from './client-checks.js';
 import { compareDefinitions, isMoved } from './compare.js';
 import { definitionVerdicts } from './definition-checks.js';
 import { type Definitions, readDefinitions, withRecord } from './definitions.js';
@@ -82,6 +83,7 @@ export async function planMove(
     ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
     ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey))]),
     ...(isRest ? toVerdicts('left-behind', withheld, '') : messageVerdicts(survey, withheld)),
+    ...(definitionsOnly || (isRest && messages !== 0) ? disconnectedByPermissions(survey, await listClientConnections(other.api)) : []),
   ];
   const whole: ClusterState[] = ['copy-definitions', 'lock-out', 'move', 'let-in', 'last-messages'];
   const isDone = messages === 0 && ours.record?.ended === true && theirs.record === undefined;

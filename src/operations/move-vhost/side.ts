@@ -16,7 +16,7 @@ import type { Engine } from '../../runs/engine/engine.js';
 import { StateWork } from '../../runs/engine/state-work.js';
 import { followMajority } from '../../runs/nodes/majority-side.js';
 import { disconnect } from '../../runs/vhosts/connections.js';
-import { removePermissions, restorePermissions, saveAccess } from '../../runs/vhosts/permissions.js';
+import { removePermissions, restorePermissions, returnPermissions, saveAccess } from '../../runs/vhosts/permissions.js';
 import type { VhostRun } from '../../runs/vhosts/vhost-run.js';
 import { commandInCluster, lines } from '../../text/advice.js';
 import { isStillClosed, type MoveRecord, readRecords, writeRecords } from './record.js';
@@ -118,6 +118,8 @@ export class Side extends StateWork implements VhostRun {
     if (this.record.closed === undefined) return;
     await this.verify();
     await this.#restorePermissions();
+    // Afterwards, that change would disconnect the applications that share rabbitctl's login.
+    await returnPermissions(this, { keepsEntry: true });
     await setConnectionLimit(this.api, this.vhost, maxConnections);
     await this.save({ closed: undefined, earlier: undefined });
   }

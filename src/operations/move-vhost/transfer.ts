@@ -1,6 +1,7 @@
 // Moves the messages of all queues from one side to the other, in rounds: a message that expires can enter a queue
 // that is already empty.
 
+import { borrowPermissions } from '../../runs/vhosts/permissions.js';
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { joinNames } from '../../checks/finding.js';
 import { readMemberView } from '../../cluster/member-states.js';
@@ -169,6 +170,8 @@ export class Transfer {
   /** Returns the reason if a queue of the receiving side cannot take its messages now. */
   async #move(filled: readonly Count[], { stop, progressed, ...sessions }: Attempt): Promise<string | undefined> {
     const { from, to } = this;
+    // Missing queues and the exchanges for retries are declared over HTTP.
+    await borrowPermissions(to, to.vhost);
     const there = await this.#receivers(filled);
     const isReady = ({ queue }: Count) => isServing(there.get(queue.name)?.definition.state ?? 'down');
     const { moving } = sessions;

@@ -1,6 +1,7 @@
 // The way into a queue. The default exchange would replace the routing key, and send copies to the queues in a CC header.
 // A consumer such as Celery retries by publishing to the exchange of its delivery, so the way must outlast the move.
 
+import { permissionChangeText } from '../../versions/permission-changes.js';
 import { createHash } from 'node:crypto';
 import { AccessRefused, LoginRefused } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
@@ -96,6 +97,10 @@ interface Warning {
   readonly advice: string;
 }
 
+/** True if the patterns allow everything, in any of the usual spellings. */
+export const permitsAll = (row: Permission | undefined): boolean =>
+  [row?.configure, row?.write, row?.read].every((pattern) => /^\^?\.\*\$?$/.test(pattern ?? ''));
+
 /** Returns a warning for each user who may consume from a queue and publish, but not to its entrance. */
 export function refusedRetries(
   permissions: readonly Permission[],
@@ -120,7 +125,7 @@ export function refusedRetries(
         ? `Grant it: ${grant}`
         : `Extend its write pattern to ${entranceOf('QUEUE')} for each of its queues.`;
     const problem = `user ${user} ${lacks} the permission to write to exchange ${first}${others}. If its consumers retry to the exchange of a delivery, as Celery does, they lose the message`;
-    return [{ level: 'warning', problem, advice }];
+    return [{ level: 'warning', problem, advice: `${permissionChangeText} ${advice}` }];
   });
 }
 

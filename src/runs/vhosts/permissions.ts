@@ -1,5 +1,7 @@
 // Removes, borrows and restores the permissions of a virtual host. The record of the run has each change before the broker.
 
+import { permitsAll } from '../../queues/rules/entrance.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { allGiven, given } from '../../api/given.js';
 import { connectionLimit } from '../../api/limits.js';
 import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.js';
@@ -42,25 +44,35 @@ export async function grant(run: VhostRun, vhost: string, permission: Permission
   else run.warn(`user ${user} no longer exists, so it gets no permissions in ${vhost}`);
 }
 
-/** Gives rabbitctl's user full permissions until `returnPermissions`: a user who takes over was locked out too. */
-export async function borrowPermissions(run: VhostRun, vhost: string): Promise<void> {
+/**
+ * Gives rabbitctl's user full permissions until `returnPermissions`: a user who takes over was locked out too. With
+ * `toEnter`, any present permission will do. Changing one can disconnect applications that share the login.
+ */
+export async function borrowPermissions(run: VhostRun, vhost: string, { toEnter = false } = {}): Promise<void> {
   const { api, user } = run;
   // The permissions of an external user are not in RabbitMQ's database.
   if (!(await isFound(getVhost(api, vhost))) || !(await isFound(getUser(api, user)))) return;
   const isOwn = (row: Permission) => row.user === user && row.vhost === vhost;
   const present = allGiven('permission', await listVhostPermissions(api, vhost)).find(isOwn);
-  if ([present?.configure, present?.write, present?.read].every((pattern) => pattern === '.*')) return;
+  if (toEnter ? present !== undefined : permitsAll(present)) return;
   const { borrowed = [], access } = run.record;
   const before = present ?? access?.permissions.find(isOwn);
+  if (before && !permitsAll(before) && hasFeature(run.version, 'permission_changes_disconnect'))
+    run.warn(
+      `user ${user} gets full permissions in ${vhost} for this run. RabbitMQ ${run.version} closes the connections of that user there now, and again when its own permissions return`,
+    );
   if (!borrowed.some(isOwn)) await run.save({ borrowed: [...borrowed, { vhost, user, before }] });
   await putPermission(api, vhost, user, { configure: '.*', write: '.*', read: '.*' });
 }
 
-export async function returnPermissions(run: VhostRun): Promise<void> {
+/** With `keepsEntry`, a permission stays where the user had none, so that the run can still read the virtual host. */
+export async function returnPermissions(run: VhostRun, { keepsEntry = false } = {}): Promise<void> {
   const { borrowed = [] } = run.record;
-  await run.each('restoring permissions', borrowed, async ({ vhost, user, before }) => {
+  const kept = borrowed.filter(({ before }) => keepsEntry && before === undefined);
+  const due = borrowed.filter((loan) => !kept.includes(loan));
+  await run.each('restoring permissions', due, async ({ vhost, user, before }) => {
     if (before === undefined) await isFound(deletePermission(run.api, vhost, user));
     else if (await isFound(getVhost(run.api, vhost))) await grant(run, vhost, before);
   });
-  if (borrowed.length > 0) await run.save({ borrowed: [] });
+  if (due.length > 0) await run.save({ borrowed: kept });
 }

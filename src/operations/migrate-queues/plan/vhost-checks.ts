@@ -1,3 +1,5 @@
+import { permitsAll } from '../../../queues/rules/entrance.js';
+import { permissionChangeText } from '../../../versions/permission-changes.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
@@ -301,7 +303,6 @@ function queueExpiry(vhost: VhostSurvey, version: string): (queue: Queue) => num
 
 function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { into }: VhostPlan): readonly RunFinding[] {
   const own = vhost.permissions.find((permission) => permission.user === user);
-  const hasAll = [own?.configure, own?.write, own?.read].every((pattern) => /^\^?\.\*\$?$/.test(pattern ?? ''));
   const grant = commandToType('set_permissions', [user, '.*', '.*', '.*'], { vhost: vhost.name });
   const { linksWithOwnLogin: links = [] } = vhost;
   const connections = vhost.connections.filter((connection) => connection.user === user);
@@ -309,7 +310,7 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
   const inner = connections.filter(({ name }) => name?.startsWith('<'));
   const sharing = [...connections.filter((connection) => !inner.includes(connection)), ...links];
   return [
-    ...finding(!hasAll, 'blocker', `user ${user} lacks full permissions`, `Grant them: ${grant}`),
+    ...finding(!permitsAll(own), 'blocker', `user ${user} lacks full permissions`, own ? `${permissionChangeText} Grant them: ${grant}` : `Grant them: ${grant}`),
     ...about(
       into === undefined ? 'blocker' : 'warning',
       sharing,
