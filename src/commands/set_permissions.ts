@@ -1,8 +1,8 @@
-import { permissionChangeText } from '../versions/permission-changes.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
+import { permissionChangeText } from '../versions/permission-changes.js';
 
 export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
   static override readonly section = 'access_control';

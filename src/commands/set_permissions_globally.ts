@@ -1,4 +1,3 @@
-import { permissionChangeText } from '../versions/permission-changes.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
@@ -8,6 +7,7 @@ import { text } from '../cli/flags/input.js';
 import { withPartialProgress } from '../cli/support/explain-errors.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { permissionChangeText } from '../versions/permission-changes.js';
 
 export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermissionsGlobally> {
   static override readonly section = 'access_control';

@@ -1,8 +1,8 @@
-import { permissionChangeText } from '../versions/permission-changes.js';
 import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { nothing, type Result } from '../format/result.js';
+import { permissionChangeText } from '../versions/permission-changes.js';
 
 export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {
   static override readonly section = 'access_control';

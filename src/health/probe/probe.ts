@@ -4,17 +4,17 @@ import { parseAmqpUrl } from '../../amqp/open.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
 import { listQueues } from '../../api/queues.js';
-import { getCurrentUser } from '../../api/users.js';
-import { listVhosts, putVhost } from '../../api/vhosts.js';
+import { putVhost } from '../../api/vhosts.js';
 import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.js';
 import { type HealthFinding, type NotChecked, worstOf } from '../../checks/finding.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { addressOfCluster } from '../../cluster/load-balancer.js';
-import { newProbeId, preparedVhost, probeIdOf } from '../../cluster/probe-names.js';
+import { newProbeId, probeIdOf } from '../../cluster/probe-names.js';
 import type { Settings } from '../../config/settings.js';
-import { asUnknown, type CliError, Interrupted, NotPermitted, TimedOut } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
+import { asUnknown, type CliError, Interrupted, TimedOut } from '../../errors.js';
+import { lines } from '../../text/advice.js';
 import { hideInReport } from '../../text/hide-secrets.js';
+import { chooseVhost, requireEntry } from './choose-vhost.js';
 import { clearKilledProbes, removeProbe } from './clean-up.js';
 import { leftBehind, notStarted, tripFindings } from './findings.js';
 import { type Entrance, type Probe, type Trip, tripsThrough, unlessAborted } from './round-trip.js';
@@ -96,7 +96,8 @@ async function runProbe(cluster: Cluster, { nodes }: Checked, options: ProbeOpti
     const started: Probe = { cluster, id, vhost, signal, sessions: [] };
     probe = started;
     // After Ctrl-C, the clean-up must not overtake this request.
-    if (vhost === id) await unlessAborted(late, () => putVhost(api, id, { description }));
+    if (vhost === id)
+      await unlessAborted(late, () => putVhost(api, id, { description }).then(() => requireEntry(api, id)));
     cleared = clearKilledProbes(api, id, AbortSignal.any([end, options.signal]));
     const trips = await Promise.all(entrances.map((entrance, at) => tripsThrough(started, entrance, at + 1, types)));
     result.trips = trips.flat();
@@ -128,23 +129,6 @@ async function cleanUp({ cluster, id, vhost, sessions }: Probe, end: AbortSignal
     () => [],
     (error) => asUnknown(error) ?? [leftBehind(`what this probe created in the virtual host ${vhost}`, error)],
   );
-}
-
-/** Throws NotPermitted if the login has no prepared virtual host and cannot create one. */
-async function chooseVhost(api: ManagementApi, id: string): Promise<string> {
-  const { name, tags } = await getCurrentUser(api);
-  if (tags.includes('administrator')) return id;
-  const [vhosts, hidden] = await Promise.all([listVhosts(api, ['name']), hiddenVhosts(api)]);
-  const exists = vhosts.some((vhost) => vhost.name === preparedVhost);
-  if (exists && !hidden.includes(preparedVhost)) return preparedVhost;
-  const username = 'ADMINISTRATOR';
-  throw new NotPermitted(`the user ${name} is no administrator, and has no access to a virtual host ${preparedVhost}`, {
-    hint: lines(
-      'An administrator can prepare that virtual host once:',
-      !exists && commandToType('add_vhost', [preparedVhost], { username }),
-      commandToType('set_permissions', [name, '.*', '.*', '.*'], { vhost: preparedVhost, username }),
-    ),
-  });
 }
 
 /** Tries no type on a guess: the first stream of a cluster would start a stream coordinator, which stays. */

@@ -1,8 +1,7 @@
 // Judges whether the clients of the source will work on the target, and whether it has clients of its own.
 
-import type { ClientConnection } from '../../api/connections.js';
-import { permitsAll } from '../../queues/rules/entrance.js';
 import { findAmqp10Use } from '../../amqp/amqp10.js';
+import type { ClientConnection } from '../../api/connections.js';
 import { listClientConnections, listConnections } from '../../api/connections.js';
 import { getListeners, hasStatisticsDisabled } from '../../api/overview.js';
 import { statisticsOff } from '../../checks/facts/missing-data.js';
@@ -15,6 +14,7 @@ import {
   oldAddressesText,
 } from '../../checks/upgrade/clients.js';
 import { becomesDenied } from '../../checks/upgrade/deprecations.js';
+import { permitsAll } from '../../queues/rules/entrance.js';
 import { connectionText } from '../../runs/vhosts/connections.js';
 import { about, finding } from '../../runs/vhosts/findings.js';
 import { commandInCluster } from '../../text/advice.js';
@@ -75,7 +75,9 @@ export function disconnectedByPermissions(
   const users = new Set([...widened, ...(definitionsOnly ? copied : [])].map(({ user }) => user));
   const found = about(
     'blocker',
-    connections.filter((one) => one.vhost === vhost && users.has(one.user)).map((one) => ({ name: connectionText(one) })),
+    connections
+      .filter((one) => one.vhost === vhost && users.has(one.user))
+      .map((one) => ({ name: connectionText(one) })),
     `this run changes the permissions of their users, so RabbitMQ ${target.version} disconnects these clients of ${to}`,
     'They can connect again at once, but lose their exclusive and auto-delete queues.',
   );

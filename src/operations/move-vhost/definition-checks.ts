@@ -1,6 +1,5 @@
 // Judges what the target would make of the definitions. The plan shows this, and the run repeats it before each copy.
 
-import { permissionChangeText } from '../../versions/permission-changes.js';
 import type { Permission } from '../../api/permissions.js';
 import { asRecord } from '../../api/shapes.js';
 import { tagsOf } from '../../api/users.js';
@@ -19,6 +18,7 @@ import { grouped } from '../../runs/vhosts/bindings.js';
 import { about } from '../../runs/vhosts/findings.js';
 import { commandInCluster, commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { permissionChangeText } from '../../versions/permission-changes.js';
 import { type Comparison, isCopied } from './compare.js';
 import type { Definitions } from './definitions.js';
 import { lacksOptions } from './mqtt-sessions.js';

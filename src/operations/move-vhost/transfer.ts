@@ -1,7 +1,6 @@
 // Moves the messages of all queues from one side to the other, in rounds: a message that expires can enter a queue
 // that is already empty.
 
-import { borrowPermissions } from '../../runs/vhosts/permissions.js';
 import { mapSideBySide } from '../../async/side-by-side.js';
 import { joinNames } from '../../checks/finding.js';
 import { readMemberView } from '../../cluster/member-states.js';
@@ -15,6 +14,7 @@ import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import { withheldIn } from '../../queues/withheld-messages.js';
 import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.js';
 import { isOfMajority } from '../../runs/nodes/majority-side.js';
+import { borrowPermissions } from '../../runs/vhosts/permissions.js';
 import { commandInCluster } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { keptIn } from './record.js';

@@ -1,7 +1,6 @@
 // The way into a queue. The default exchange would replace the routing key, and send copies to the queues in a CC header.
 // A consumer such as Celery retries by publishing to the exchange of its delivery, so the way must outlast the move.
 
-import { permissionChangeText } from '../../versions/permission-changes.js';
 import { createHash } from 'node:crypto';
 import { AccessRefused, LoginRefused } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
@@ -12,6 +11,7 @@ import { bind, bindingsBetween, type DeclareArguments, declareExchange, deleteEx
 import { CheckFailed, NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { commandToType } from '../../text/advice.js';
+import { permissionChangeText } from '../../versions/permission-changes.js';
 import { patternMatches } from '../policies.js';
 import { exactPatterns, withDefaults } from '../quorum/policies.js';
 import { hasFederationKey } from './routes.js';

@@ -1,13 +1,13 @@
 // Removes, borrows and restores the permissions of a virtual host. The record of the run has each change before the broker.
 
-import { permitsAll } from '../../queues/rules/entrance.js';
-import { hasFeature } from '../../versions/capabilities.js';
 import { allGiven, given } from '../../api/given.js';
 import { connectionLimit } from '../../api/limits.js';
 import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.js';
 import { isFound } from '../../api/refusals.js';
 import { getUser } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
+import { permitsAll } from '../../queues/rules/entrance.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import type { SavedAccess, VhostRun } from './vhost-run.js';
 
 /** Records the permissions and the connection limit, with those that an earlier attempt has removed. Returns the present ones. */

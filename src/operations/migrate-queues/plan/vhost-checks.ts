@@ -1,5 +1,3 @@
-import { permitsAll } from '../../../queues/rules/entrance.js';
-import { permissionChangeText } from '../../../versions/permission-changes.js';
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
@@ -8,12 +6,14 @@ import { duration } from '../../../format/time-text.js';
 import { typeOfQueue } from '../../../queues/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js';
 import { type Change, droppableFeatures, featureOf } from '../../../queues/quorum/settings.js';
+import { permitsAll } from '../../../queues/rules/entrance.js';
 import { limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
 import { lengthLimitsOf, overflowInMove } from '../../../queues/rules/room.js';
 import { about, advisingSelection, finding, inVhost } from '../../../runs/vhosts/findings.js';
 import { oversizedFindings } from '../../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';
+import { permissionChangeText } from '../../../versions/permission-changes.js';
 import { clientFindings } from './client-checks.js';
 import { operatorPolicyFindings } from './operator-policies.js';
 import { recordSizeFindings } from './record-size.js';
@@ -310,7 +310,12 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
   const inner = connections.filter(({ name }) => name?.startsWith('<'));
   const sharing = [...connections.filter((connection) => !inner.includes(connection)), ...links];
   return [
-    ...finding(!permitsAll(own), 'blocker', `user ${user} lacks full permissions`, own ? `${permissionChangeText} Grant them: ${grant}` : `Grant them: ${grant}`),
+    ...finding(
+      !permitsAll(own),
+      'blocker',
+      `user ${user} lacks full permissions`,
+      own ? `${permissionChangeText} Grant them: ${grant}` : `Grant them: ${grant}`,
+    ),
     ...about(
       into === undefined ? 'blocker' : 'warning',
       sharing,
