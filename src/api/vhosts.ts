@@ -1,5 +1,6 @@
 import { DataError, NotFound, NotPermitted, Unavailable } from '../errors.js';
 import { AccessRefused, ApiUnavailable, isConnectionLost, LoginRefused } from './errors.js';
+import { given } from './given.js';
 import { type ManagementApi, path } from './management-api.js';
 import { isFound, mapNotFound, noSuchVhost } from './refusals.js';
 import { columnList, expectList, expectObject } from './shapes.js';
@@ -40,6 +41,15 @@ export async function listVhosts(api: ManagementApi, columns?: readonly string[]
 /** Throws NotFound. */
 export async function getVhost(api: ManagementApi, name: string): Promise<Vhost> {
   return expectObject(api, await api.request('GET', path`vhosts/${name}`));
+}
+
+/** Like `given`. The broker stores a null that a client sent, and that means "none". Throws NotOverHttp. */
+export function givenVhost(vhost: Vhost, { withType = false } = {}) {
+  const none = { description: '', tags: [], default_queue_type: 'undefined' };
+  const nulls = Object.entries(none).filter(([field]) => vhost.metadata?.[field] === null);
+  const whole: Vhost = { ...Object.fromEntries(nulls), ...vhost };
+  if (withType) given('default queue type of the virtual host', whole);
+  return given('virtual host', whole);
 }
 
 /** Creates or updates a virtual host. The user that `api` logs in as gets full permissions on a new one. */

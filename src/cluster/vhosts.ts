@@ -1,8 +1,7 @@
 import { AccessRefused, TagNeeded } from '../api/errors.js';
-import { given } from '../api/given.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { noSuchVhost } from '../api/refusals.js';
-import { getVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
+import { getVhost, givenVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
 import { mapSideBySide } from '../async/side-by-side.js';
 import { CliError } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -82,7 +81,7 @@ export async function changeVhost(
   if (found.status === 'rejected') throw found.reason;
   const { rabbitmq } = version.value;
   const { description, tags, default_queue_type: type, tracing, protected_from_deletion } = found.value;
-  if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) given('virtual host', { ...found.value, ...change });
+  if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) givenVhost(found.value);
   const keepsType = type === undefined || type === 'undefined' || hasFeature(rabbitmq, 'queue_type_of_vhost_stays');
   await putVhost(cluster.api, name, {
     ...(description === undefined ? {} : { description }),

@@ -1,6 +1,7 @@
 // A broker that leaves out a field, as 4.4 did with the password hash, must not get a default back.
 
 import { expect, it } from 'vitest';
+import type { Fields } from '../../src/api/definitions.js';
 import { connectionLimit } from '../../src/api/limits.js';
 import { exchangeBody, queueBody } from '../../src/api/topology.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
@@ -28,7 +29,7 @@ const whole = {
 
 type Kind = keyof typeof whole;
 
-function broker(objects: Readonly<Record<Kind, object>>) {
+function broker(objects: Readonly<Record<Kind, Fields>>) {
   const seen: Seen[] = [];
   const own = (kind: Kind) => [{ vhost: 'shop', ...objects[kind] }];
   const vhost = { name: 'shop', ...objects.vhost };
@@ -80,12 +81,7 @@ const writers: readonly [string, Kind, string[], (scene: ReturnType<typeof broke
   ['a loan', 'permission', Object.keys(whole.permission), ({ run }) => borrowPermissions(run, 'shop')],
   ['a copy', 'queue', Object.keys(lasting), ({ objects }) => queueBody(objects.queue)],
   ['a copy', 'exchange', Object.keys(whole.exchange), ({ objects }) => exchangeBody(objects.exchange)],
-  [
-    'a copy',
-    'binding',
-    Object.keys(whole.binding),
-    ({ run, objects }) => addBinding(run, 'shop', { ...objects.binding }),
-  ],
+  ['a copy', 'binding', Object.keys(whole.binding), ({ run, objects }) => addBinding(run, 'shop', objects.binding)],
 ];
 
 it.each(writers.flatMap(([name, kind, fields, write]) => fields.map((field) => ({ name, kind, field, write }))))(
@@ -101,4 +97,10 @@ it.each(writers.flatMap(([name, kind, fields, write]) => fields.map((field) => (
 
 it('empty values count as given', async () => {
   expect(await readDefinitions(broker(whole).cluster, 'shop')).toMatchObject({ permissions: [whole.permission] });
+});
+
+it('so does a null that a client has stored in the metadata of a virtual host', async () => {
+  const metadata = { description: null, tags: null, default_queue_type: null };
+  const { cluster } = broker({ ...whole, vhost: { ...metadata, metadata } });
+  expect(await readDefinitions(cluster, 'shop')).toMatchObject({ vhost: { name: 'shop' } });
 });

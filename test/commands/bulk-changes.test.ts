@@ -61,7 +61,14 @@ it('takes needless escapes in a pattern, and sizes in a filter', () => {
 });
 
 describe('update_policy', () => {
-  const limit = { vhost: '/', name: 'limit', pattern: '^a', definition: { 'max-length': 1 }, priority: 0 };
+  const limit = {
+    vhost: '/',
+    name: 'limit',
+    pattern: '^a',
+    'apply-to': 'all',
+    definition: { 'max-length': 1 },
+    priority: 0,
+  };
   const given = (current: object, flags: object = {}, queues: readonly object[] = []) => ({
     args: { name: 'limit' },
     flags: { set: [['max-length', 2]], unset: [], ...flags },

@@ -67,6 +67,7 @@ async function planned(queue: Queue, set: object = {}, type?: string, unset: rea
     name: 'orders',
     type: 'classic',
     durable: true,
+    auto_delete: false,
     messages: 10,
     message_bytes: 100,
     arguments: {},
@@ -77,8 +78,8 @@ async function planned(queue: Queue, set: object = {}, type?: string, unset: rea
     overview: {},
     whoami: { name: 'ops' },
     nodes: [node],
-    vhosts: [{ name: 'shop' }],
-    'vhosts/shop': {},
+    vhosts: [{ name: 'shop', description: '', tags: [] }],
+    'vhosts/shop': { description: '', tags: [] },
     'vhosts/shop/permissions': [{ user: 'ops', configure: '.*', write: '.*', read: '.*' }],
     'queues/shop': [orders],
   };

@@ -155,7 +155,14 @@ it.each([
 });
 
 describe('a mirroring operator policy', () => {
-  const policy = { vhost: 'shop', name: 'ha', pattern: '.*', 'apply-to': 'queues', definition: { 'ha-mode': 'all' } };
+  const policy = {
+    vhost: 'shop',
+    name: 'ha',
+    pattern: '.*',
+    'apply-to': 'queues',
+    priority: 0,
+    definition: { 'ha-mode': 'all' },
+  };
   it.each([
     [true, { type: 'quorum' }, 'blocker', /clear_operator_policy/],
     [false, {}, 'blocker', /migrate-queues plan -p shop/],
@@ -169,7 +176,7 @@ describe('a mirroring operator policy', () => {
 });
 
 describe('mirroring in several policies', () => {
-  const ha = { name: 'ha', pattern: '.*', 'apply-to': 'all', definition: { 'ha-mode': 'all' } };
+  const ha = { name: 'ha', pattern: '.*', 'apply-to': 'all', priority: 0, definition: { 'ha-mode': 'all' } };
   const link = { name: 'federation: events -> west', arguments: { 'x-internal-purpose': 'federation' } };
   const answers = broker('3.13.7', {
     ...queues({ name: 'orders' }, { name: 'replies', auto_delete: true }, link),
@@ -200,7 +207,7 @@ it('warns of a federated exchange that a restart harms, also by the change of it
   const { findings } = await check(
     broker('3.13.7', {
       ...queues(),
-      'GET policies': [{ vhost: 'shop', name: 'both', pattern: '.*', 'apply-to': 'all', definition }],
+      'GET policies': [{ vhost: 'shop', name: 'both', pattern: '.*', 'apply-to': 'all', priority: 0, definition }],
       'GET exchanges': [{ vhost: 'shop', name: 'events', policy: 'both' }],
       'GET parameters': [{ vhost: 'shop', component: 'federation-upstream', name: 'west', value: { uri: 'amqp://' } }],
       'GET global-parameters/cluster_name': { value: 'prod' },

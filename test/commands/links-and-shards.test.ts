@@ -175,6 +175,8 @@ describe('declare_upstream with only --resource-cleanup-mode', () => {
   });
 });
 
+const lasting = { durable: true, auto_delete: false, arguments: {} };
+
 describe('shards', () => {
   it('a plan needs a name', () => {
     for (const command of [declareSharded, deleteSharded])
@@ -197,12 +199,12 @@ describe('shards', () => {
     ['policies', { name: 'a', definition: { 'dead-letter-exchange': 'q' } }, 'blocker'],
   ])('a deletion checks the references of %s: %j', async (kind, object, level) => {
     const answers: Record<string, object[]> = {
-      'GET queues/v': [{ name: 'q.shard-1' }],
-      'GET exchanges/v': [{ name: 'q', type: 'x-consistent-hash' }],
+      'GET queues/v': [{ name: 'q.shard-1', ...lasting }],
+      'GET exchanges/v': [{ name: 'q', type: 'x-consistent-hash', internal: false, ...lasting }],
       'GET bindings/v': [],
       'GET policies/v': [],
     };
-    answers[`GET ${kind}/v`]?.push(object);
+    answers[`GET ${kind}/v`]?.push({ ...lasting, ...object });
     const levelWith = async (...overrides: string[]) => {
       const options = { sharding: { vhost: 'v', name: 'q' }, overrides };
       const call = [{ api: fakeApi(answers), answering: async () => undefined }, { members: [] }, options] as unknown;

@@ -8,7 +8,14 @@ import { CheckFailed, NotOverHttp, NotPermitted } from '../../src/errors.js';
 import { Atom, Tuple } from '../../src/format/erlang/term.js';
 import { administrator, requests, runCommand } from './fakes.js';
 
-const policy = (name: string, definition: object) => ({ vhost: 'a b', name, pattern: '.', priority: 1, definition });
+const policy = (name: string, definition: object) => ({
+  vhost: 'a b',
+  name,
+  pattern: '.',
+  'apply-to': 'all',
+  priority: 1,
+  definition,
+});
 const listed = [
   policy('mirrors', { 'ha-mode': 'exactly', 'ha-params': 2 }),
   policy('does not', { 'max-length': 5 }),

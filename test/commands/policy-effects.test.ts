@@ -11,6 +11,7 @@ const keepDead = {
   vhost: '/',
   name: 'dead',
   pattern: '^ord',
+  'apply-to': 'all',
   priority: 0,
   definition: { 'dead-letter-exchange': 'dlx' },
 };
@@ -132,10 +133,15 @@ describe('the real command', () => {
 
   it.each([
     [other, 'new', {}, `update_policy --set 'dead-letter-exchange="dlx"' new`],
-    [undefined, 'dead', {}, `set_policy --priority 0 dead '^ord' '{"dead-letter-exchange":"dlx"}'`],
+    [undefined, 'dead', {}, `set_policy --priority 0 --apply-to all dead '^ord' '{"dead-letter-exchange":"dlx"}'`],
     [other, 'new', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': [onlyOrders] }, 'clear_policy new'],
     [other, 'new', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': twoRoutes }, 'clear_policy new'],
-    [other, 'dead', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': [onlyOrders] }, `0 dead '^orders$'`],
+    [
+      other,
+      'dead',
+      { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': [onlyOrders] },
+      `all dead '^orders$'`,
+    ],
     [{ ...other, definition: { novelty: 1 } }, 'new', {}, 'clear_policy new'],
     [other, 'new', { 'GET queues/%2F': new TimedOut('slow') }, 'were not compared: slow'],
   ])('says how to get the dead letter exchange back', async (policy, name, answers, text) => {

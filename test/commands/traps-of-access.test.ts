@@ -77,9 +77,12 @@ describe('PUT is a replace', () => {
   });
 
   it('omits the queue type if the server keeps it: GET may show the default of the node', async () => {
-    const answers = { 'GET vhosts/v': { default_queue_type: 'quorum' }, 'PUT vhosts/v': undefined };
+    const answers = {
+      'GET vhosts/v': { description: '', tags: [], default_queue_type: 'quorum' },
+      'PUT vhosts/v': undefined,
+    };
     const { seen } = await runCommand(traceOn, { flags: { vhost: 'v' }, answers, rabbitmq: '4.0.5' });
-    expect(seen.at(-1)?.body).toEqual({ tracing: true });
+    expect(seen.at(-1)?.body).toEqual({ description: '', tracing: true });
   });
 
   it('uses the node tool on 3.8, where HTTP does not change the metadata of a virtual host', async () => {
@@ -107,9 +110,9 @@ it('creating a virtual host gives the HTTP user full permissions in it', async (
 
 it('the key of the default queue type has two names', async () => {
   const given = { args: { vhost: 'v' }, flags: { 'default-queue-type': 'quorum' } };
-  const answers = { 'GET vhosts/v': { name: 'v' }, 'PUT vhosts/v': undefined };
+  const answers = { 'GET vhosts/v': { name: 'v', description: '', tags: [] }, 'PUT vhosts/v': undefined };
   const { seen } = await runCommand(updateVhostMetadata, { ...given, answers });
-  expect(seen.at(-1)?.body).toEqual({ default_queue_type: 'quorum', defaultqueuetype: 'quorum' });
+  expect(seen.at(-1)?.body).toEqual({ description: '', default_queue_type: 'quorum', defaultqueuetype: 'quorum' });
   // 3.10.8 accepts both keys but changes nothing.
   const early = await runCommand(updateVhostMetadata, { ...given, answers, rabbitmq: '3.10.8' });
   expect(early.error).toBeInstanceOf(NotOverHttp);

@@ -6,8 +6,19 @@ it('an upgrade neither waits for the conversion of a queue with expires, nor hid
   const queue = (name: string, args = {}) => ({ name, type: 'classic', durable: true, arguments: args });
   const answers: Record<string, unknown> = {
     overview: {},
-    policies: [{ vhost: 'shop', name: 'ha', pattern: '', definition: { 'ha-mode': 'all' } }],
-    'operator-policies': [{ vhost: 'shop', name: 'tidy', pattern: '^work', definition: { expires: 1_800_000 } }],
+    policies: [
+      { vhost: 'shop', name: 'ha', pattern: '', 'apply-to': 'all', priority: 0, definition: { 'ha-mode': 'all' } },
+    ],
+    'operator-policies': [
+      {
+        vhost: 'shop',
+        name: 'tidy',
+        pattern: '^work',
+        'apply-to': 'all',
+        priority: 0,
+        definition: { expires: 1_800_000 },
+      },
+    ],
     'queues/shop': [queue('orders'), queue('delay', { 'x-expires': 9000 }), queue('work'), queue('work.idle')],
     'consumers/shop': [{ queue: { name: 'work' } }],
   };

@@ -6,6 +6,7 @@ import { endShovels } from '../../src/operations/migrate-queues/end-shovels.js';
 import { convertInPlace } from '../../src/operations/migrate-queues/in-place.js';
 import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { ReplacingBroker } from './migration-broker.js';
+import { unkeyed } from './migration-scene.js';
 
 async function killedAt(request: RegExp, tool: ReplacingBroker['tool'] = 'elects') {
   const broker = Object.assign(new ReplacingBroker(), { diesAt: request, tool });
@@ -77,7 +78,7 @@ it('an abort before the first count gives an expired queue its bindings back', a
   const { run, writes } = broker.scene;
   const [orders] = run.record.queues;
   const leased = { ...orders, types: { from: 'classic', to: 'classic' }, oldArguments: { 'x-expires': 5000 } };
-  const bindings = [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue' }];
+  const bindings = [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue', ...unkeyed }];
   Object.assign(run.record, { queues: [leased], bindings, counted: undefined, held: undefined, done: ['prepare'] });
   broker.queues.clear();
   await run.api.request('DELETE', path`queues/shop/orders`);

@@ -1,7 +1,7 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import { TimedOut, Unavailable } from '../../src/errors.js';
 import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
-import { lockedOut } from './migration-scene.js';
+import { lockedOut, unkeyed } from './migration-scene.js';
 
 interface FakeQueue {
   messages: number;
@@ -38,7 +38,7 @@ export class ReplacingBroker {
       this.queues.set(name, { messages: 0, type: 'classic', arguments: {} });
       this.queues.set(temporaryName(name, 'holding'), { messages: 5, type: 'classic', arguments: {} });
     }
-    this.#bindings.push({ source: 'amq.topic', destination: 'orders', destination_type: 'queue' });
+    this.#bindings.push({ source: 'amq.topic', destination: 'orders', destination_type: 'queue', ...unkeyed });
     const { run, answers } = this.scene;
     Object.assign(answers, {
       'queues/shop': () => [...this.queues].map(([name, queue]) => ({ name, state: 'running', ...queue })),
@@ -46,7 +46,7 @@ export class ReplacingBroker {
       'vhost-limits': () => [{ vhost: 'shop', value: { 'max-connections': this.limit } }],
       parameters: () =>
         [...this.shovels].map(([name, body]) => ({ ...body, name, component: 'shovel', vhost: 'shop' })),
-      vhosts: [{ name: 'shop', default_queue_type: 'classic' }],
+      vhosts: [{ name: 'shop', description: '', tags: [], default_queue_type: 'classic' }],
     });
     const { request } = run.api;
     run.api.request = (async (method, path, options?: RequestOptions) => {
@@ -82,6 +82,7 @@ export class ReplacingBroker {
     else if (kind === 'bindings')
       this.#bindings.push({
         ...{ source: rest[1] ?? '', destination: name, destination_type: rest[2] === 'q' ? 'queue' : 'exchange' },
+        ...unkeyed,
       });
     if (method === 'DELETE' && (kind === 'queues' || kind === 'exchanges')) {
       this.queues.delete(name);

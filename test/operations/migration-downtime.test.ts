@@ -6,7 +6,7 @@ import { askIfEmpty } from '../../src/operations/migrate-queues/empty-queues.js'
 import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { needingRelays } from '../../src/operations/migrate-queues/relays.js';
 import { restoreQueues } from '../../src/operations/migrate-queues/replace.js';
-import { lockedOut } from './migration-scene.js';
+import { lockedOut, unkeyed } from './migration-scene.js';
 
 describe('a run that asks its quorum queues', () => {
   /** The statistics say 0 until 5 s have passed. The queue has 7 messages. */
@@ -73,7 +73,9 @@ describe('the relay of a queue', () => {
     const orders = { name: 'orders', arguments: { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'mail' } };
     answers['queues/shop'] = [orders, { name: 'mail' }, ...others];
     answers['exchanges/shop'] = [exchange];
-    answers['bindings/shop'] = [{ source: exchange.name, destination: 'orders', destination_type: 'queue' }];
+    answers['bindings/shop'] = [
+      { source: exchange.name, destination: 'orders', destination_type: 'queue', ...unkeyed },
+    ];
     expect([...(await needingRelays(run))]).toEqual(needing);
   });
 
@@ -84,8 +86,8 @@ describe('the relay of a queue', () => {
     answers['queues/shop'] = [orders, { name: 'mail' }, sender];
     answers['exchanges/shop'] = [plain, { ...plain, name: 'late' }];
     answers['bindings/shop'] = [
-      { source: 'x', destination: relay, destination_type: 'exchange' },
-      { source: 'late', destination: 'mail', destination_type: 'queue' },
+      { source: 'x', destination: relay, destination_type: 'exchange', ...unkeyed },
+      { source: 'late', destination: 'mail', destination_type: 'queue', ...unkeyed },
     ];
     expect([...(await needingRelays(run))]).toEqual(['orders', 'mail']);
   });

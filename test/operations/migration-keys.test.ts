@@ -12,7 +12,14 @@ function hashed() {
   const scene = lockedOut({ orders: 0, mail: 0, other: 0 });
   const { answers, run } = scene;
   const bindingOf = (destination: string): Binding => ({
-    ...{ source: 'hash', destination, destination_type: 'queue', routing_key: '10', properties_key: '10' },
+    ...{
+      source: 'hash',
+      destination,
+      destination_type: 'queue',
+      routing_key: '10',
+      properties_key: '10',
+      arguments: {},
+    },
   });
   const state = { ring: ['orders', 'other', 'mail'], hasTool: true };
   answers['exchanges/shop'] = [{ name: 'hash', type: 'x-consistent-hash' }];

@@ -6,6 +6,10 @@ import { MigrationRun } from '../../src/operations/migrate-queues/migration-run.
 import { type Migration, migrationParameter, parameterValue } from '../../src/operations/migrate-queues/plan/record.js';
 import type { Engine } from '../../src/runs/engine/engine.js';
 
+/** The other fields of a plain binding. */
+export const unkeyed = { routing_key: '', arguments: {} };
+const lasting = { durable: true, auto_delete: false };
+
 /**
  * A run on 3.10.8 with clients locked out. A shovel empties its source at once; a queue without a count is down.
  * An entry of `answers` may be a function.
@@ -13,7 +17,7 @@ import type { Engine } from '../../src/runs/engine/engine.js';
 export function lockedOut(counts: Record<string, number | undefined>, changes: Partial<Migration> = {}, args = {}) {
   const writes = new Map<string, unknown>();
   const answers: Record<string, unknown> = {
-    'vhosts/shop': {},
+    'vhosts/shop': { description: '', tags: [] },
     'users/app': {},
     whoami: { name: 'admin' },
     overview: {},
@@ -33,8 +37,8 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
     }
     if (path === 'queues/shop' && !(path in answers))
       return Object.entries(counts).flatMap(([name, messages]): Queue[] => {
-        if (!query?.enable_queue_totals) return [{ name }];
-        return messages === undefined ? [] : [{ name, messages, arguments: args }];
+        if (!query?.enable_queue_totals) return [{ name, ...lasting, arguments: args }];
+        return messages === undefined ? [] : [{ name, messages, ...lasting, arguments: args }];
       });
     if (typeof answers[path] === 'function') return answers[path](query);
     return answers[path] ?? writes.get(`PUT ${path}`) ?? (writes.has(`POST ${path}`) ? [{}] : []);
@@ -58,8 +62,8 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   const record = {
     ...{ way: 'in-place', vhost: 'shop', copies: [], counted: [0, 0], done: ['prepare', 'move-out'] },
     queues: ['orders', 'mail'].map((name) => ({ name, oldArguments, arguments: {}, before: {}, after: {} })),
-    bindings: [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue' }],
-    access: { vhost: 'shop', since: 0, permissions: [{ user: 'app' }] },
+    bindings: [{ source: 'amq.topic', destination: 'orders', destination_type: 'queue', ...unkeyed }],
+    access: { vhost: 'shop', since: 0, permissions: [{ user: 'app', configure: '', write: '', read: '' }] },
     ...changes,
   } as unknown as Migration;
   return { run: new MigrationRun(engine, record, '3.10.8', 'admin'), writes, answers };
@@ -70,7 +74,7 @@ const noTool = () => Promise.reject(new Unavailable('no SSH'));
 /** The cluster of that run as another machine sees it: it has the migration record but no lock. */
 export function clusterOf({ run, answers }: ReturnType<typeof lockedOut>): Cluster {
   Object.assign(answers, {
-    vhosts: [{ name: 'shop' }],
+    vhosts: [{ name: 'shop', description: '', tags: [] }],
     'vhosts/new': {},
     'global-parameters': [{ name: migrationParameter('shop'), value: parameterValue(run.record, ['rabbit@mq1']) }],
   });

@@ -41,7 +41,8 @@ const binding = (type: string, more: object): Changes => ({
   exchanges: plus({ name: 'x', type }),
   bindings: plus({ source: 'x', destination: 'q', routing_key: 'k', ...more }),
 });
-const policy = (definition: object) => plus({ name: 'p', pattern: '^none$', 'apply-to': 'all', definition });
+const policy = (definition: object) =>
+  plus({ name: 'p', pattern: '^none$', 'apply-to': 'all', priority: 0, definition });
 const client = (more: object): Changes => ({ connections: plus({ name: 'c', user: 'app', ...more }) });
 const flag = (name: string, state: string): Changes => ({
   'feature-flags': (rows: readonly { name: string }[]) => [

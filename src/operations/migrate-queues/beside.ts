@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { allGiven, given } from '../../api/given.js';
+import { allGiven } from '../../api/given.js';
 import { listVhostLimits, putVhostLimits, setConnectionLimit } from '../../api/limits.js';
 import { deleteParameter, putParameter } from '../../api/parameters.js';
 import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.js';
@@ -15,7 +15,7 @@ import {
   listExchangeNames,
   queueBody,
 } from '../../api/topology.js';
-import { getVhost, putVhost } from '../../api/vhosts.js';
+import { getVhost, givenVhost, putVhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
 import { type PolicyWrite, refuseDeletions } from '../../definitions/policy-losses.js';
 import { counted } from '../../format/prose.js';
@@ -74,7 +74,7 @@ async function copyDefinitions(run: MigrationRun, into: string): Promise<void> {
   const { api, record } = run;
   const { vhost, copies, defaultQueueType: type } = record;
   await run.save();
-  const { description, tags } = given('virtual host', await getVhost(api, vhost));
+  const { description, tags } = givenVhost(await getVhost(api, vhost));
   await demandWholeVhost(api, into, commandToType);
   await putVhost(api, into, {
     description,

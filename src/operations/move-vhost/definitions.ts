@@ -13,7 +13,7 @@ import {
 import { emptyIfNotFound } from '../../api/refusals.js';
 import { type Binding, type Exchange, exchangeItems, listBindings } from '../../api/topology.js';
 import { listUsers, type User, withPasswords } from '../../api/users.js';
-import { listVhosts, type Vhost } from '../../api/vhosts.js';
+import { givenVhost, listVhosts, type Vhost } from '../../api/vhosts.js';
 import { collectItems } from '../../async/items.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { isRelayUser } from '../../definitions/own-objects.js';
@@ -87,9 +87,8 @@ export async function readDefinitions(
         readVhostPolicies(api, name),
       ])
     : [];
-  if (vhost && hasFeature(version, 'vhost_metadata_over_http')) given('virtual host', vhost);
-  if (vhost && hasFeature(version, 'queue_type_of_vhost_over_http'))
-    given('default queue type of the virtual host', vhost);
+  if (vhost && hasFeature(version, 'vhost_metadata_over_http'))
+    givenVhost(vhost, { withType: hasFeature(version, 'queue_type_of_vhost_over_http') });
   for (const { definition } of queues?.values() ?? []) given('queue', definition);
   return {
     version,

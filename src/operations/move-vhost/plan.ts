@@ -83,7 +83,9 @@ export async function planMove(
     ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
     ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey))]),
     ...(isRest ? toVerdicts('left-behind', withheld, '') : messageVerdicts(survey, withheld)),
-    ...(definitionsOnly || (isRest && messages !== 0) ? disconnectedByPermissions(survey, await listClientConnections(other.api)) : []),
+    ...(definitionsOnly || (isRest && messages !== 0)
+      ? disconnectedByPermissions(survey, await listClientConnections(other.api))
+      : []),
   ];
   const whole: ClusterState[] = ['copy-definitions', 'lock-out', 'move', 'let-in', 'last-messages'];
   const isDone = messages === 0 && ours.record?.ended === true && theirs.record === undefined;

@@ -135,7 +135,12 @@ describe('the plan', () => {
 
   it('leaves a policy to the operator if exchanges would get another one', async () => {
     const scene = openMirrored();
-    scene.world.policies.set('lost', { pattern: '.*', priority: -1, definition: { 'alternate-exchange': 'lost' } });
+    scene.world.policies.set('lost', {
+      pattern: '.*',
+      'apply-to': 'all',
+      priority: -1,
+      definition: { 'alternate-exchange': 'lost' },
+    });
     const { code, printed } = await scene.use('plan');
     expect([code, printed]).toEqual([69, expect.stringContaining('may change their routing: lost')]);
   });

@@ -17,7 +17,7 @@ import { listVhostPermissions, type Permission } from '../../../api/permissions.
 import { listPolicies } from '../../../api/policies.js';
 import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
 import { whoAmI } from '../../../api/users.js';
-import { checkVhost, defaultQueueTypeOf, listVhosts, type Vhost } from '../../../api/vhosts.js';
+import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
 import { systemClock } from '../../../async/clock.js';
 import { collectItems } from '../../../async/items.js';
 import { askEach } from '../../../checks/facts/node-queries.js';
@@ -115,6 +115,7 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   const endpoints = hasStatistics && connections.length > 0 ? await listEndpoints(api) : [];
   const vhosts: VhostSurvey[] = [];
   for (const vhost of all.filter(({ name }) => only === undefined || name === only)) {
+    if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) givenVhost(vhost);
     const isOwn = (item: { readonly vhost?: string }) => item.vhost === vhost.name;
     vhosts.push({
       ...(await surveyVhost(api, vhost, hasStatistics)),
