@@ -131,14 +131,18 @@ export interface CurrentUser {
   readonly name: string;
   /** `administrator`, `monitoring`, … */
   readonly tags: readonly string[];
+  /** Another backend than RabbitMQ's own database grants its permissions. Older versions do not say. */
+  readonly isExternal?: true;
 }
 
 /** The user that `api` logs in as. */
 export async function getCurrentUser(api: ManagementApi): Promise<CurrentUser> {
-  const { name = '', tags = [] } = expectObject<{ readonly name?: string; readonly tags?: string | readonly string[] }>(
-    api,
-    await api.request('GET', path`whoami`),
-  );
+  const {
+    name = '',
+    tags = [],
+    is_internal_user,
+  } = expectObject<User & { readonly is_internal_user?: boolean }>(api, await api.request('GET', path`whoami`));
   // A comma-separated string up to 3.8.
-  return { name, tags: typeof tags === 'string' ? tags.split(',').filter(Boolean) : tags };
+  const list = typeof tags === 'string' ? tags.split(',').filter(Boolean) : tags;
+  return { name, tags: list, ...(is_internal_user === false && { isExternal: true }) };
 }

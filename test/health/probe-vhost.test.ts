@@ -1,33 +1,34 @@
 import { expect, it } from 'vitest';
 import { NotFound, NotPermitted } from '../../src/errors.js';
-import { chooseVhost, requireEntry } from '../../src/health/probe/choose-vhost.js';
+import { chooseVhost } from '../../src/health/probe/choose-vhost.js';
+import { tripFindings } from '../../src/health/probe/findings.js';
 import { fakeApi } from '../commands/fakes.js';
 
-const [prepared, closed, external] = ['rabbitctl-probe', new NotPermitted('refused'), new NotFound('Not Found')];
+const [prepared, missing] = ['rabbitctl-probe', new NotFound('Not Found')];
 
-const choose = (tag: string, exchanges: unknown, permissions: unknown) =>
+const choose = (whoami: object, user: object, vhost = prepared) =>
   chooseVhost(
     fakeApi({
-      'GET whoami': { name: 'ops', tags: [tag] },
-      'GET vhosts': [{ name: prepared }],
-      [`GET exchanges/${prepared}`]: exchanges,
-      'GET users/ops/permissions': permissions,
+      'GET whoami': { name: 'ops', tags: ['administrator'], ...whoami },
+      'GET users/ops': user,
+      'GET vhosts': [{ name: vhost }],
+      'GET exchanges': [{ vhost }],
     }),
     'new',
   );
 
 it.each([
-  ['an external administrator with access', 'administrator', [], external, prepared],
-  ['an external administrator with an internal namesake', 'administrator', [], [], prepared],
-  ['an external administrator without access', 'administrator', closed, external, 'new'],
-  ['an internal administrator', 'administrator', [], [{ vhost: prepared }], 'new'],
-  ['a monitoring user with access', 'monitoring', [], closed, prepared],
-])('%s', async (_, tag, exchanges, permissions, vhost) => {
-  expect(await choose(tag, exchanges, permissions)).toBe(vhost);
+  ['an external administrator', {}, missing, prepared],
+  ['an external administrator with an internal namesake', { is_internal_user: false }, {}, prepared],
+  ['an internal administrator', {}, {}, 'new'],
+  ['a monitoring user', { tags: ['monitoring'] }, new NotPermitted('refused'), prepared],
+])('the virtual host of %s', async (_, whoami, user, vhost) => {
+  expect(await choose(whoami, user)).toMatchObject({ vhost });
 });
 
-it('a login that can enter no virtual host for the probe is told to prepare one', async () => {
-  const refusal = { hint: expect.stringContaining(prepared) };
-  await expect(choose('monitoring', closed, closed)).rejects.toMatchObject(refusal);
-  await expect(requireEntry(fakeApi({ 'GET exchanges/new': closed }), 'new')).rejects.toMatchObject(refusal);
+it('an external administrator who cannot enter a new virtual host is told to prepare one', async () => {
+  const { vhost, advice } = await choose({}, missing, '/');
+  const failure = { step: 'connect', error: new NotPermitted('refused', { hint: 'set_permissions' }) } as const;
+  const [finding] = tripFindings([{ node: undefined, type: 'classic', times: {}, failure }], advice);
+  expect([vhost, finding?.advice]).toEqual(['new', expect.stringContaining(`add_vhost ${prepared}`)]);
 });

@@ -13,8 +13,8 @@ const failed: Readonly<Record<Step, string>> = {
   consume: 'could not consume its confirmed message',
 };
 
-/** One finding for all types that fail on a node in the same way. */
-export function tripFindings(trips: readonly Trip[]): readonly HealthFinding[] {
+/** One finding for all types that fail on a node in the same way. `ifRefused` replaces the advice for missing permissions. */
+export function tripFindings(trips: readonly Trip[], ifRefused?: string): readonly HealthFinding[] {
   const keyOf = ({ node, failure }: Trip) => JSON.stringify([node, failure?.step, failure?.error.message]);
   return trips.flatMap((trip) => {
     const { node, failure } = trip;
@@ -23,7 +23,7 @@ export function tripFindings(trips: readonly Trip[]): readonly HealthFinding[] {
     const types = same.map(({ type }) => type);
     const lead = failure.error instanceof ApiUnavailable ? 'the HTTP API, which names the port, does not answer: ' : '';
     const problem = `the probe ${failed[failure.step]} (${types.join(', ')}): ${lead}${failure.error.message}`;
-    const advice = adviceFor(failure, node, types);
+    const advice = (failure.error instanceof NotPermitted && ifRefused) || adviceFor(failure, node, types);
     return [{ check: 'probe', level: 'critical', ...(node && { node }), problem, advice }];
   });
 }

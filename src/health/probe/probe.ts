@@ -14,7 +14,7 @@ import type { Settings } from '../../config/settings.js';
 import { asUnknown, type CliError, Interrupted, TimedOut } from '../../errors.js';
 import { lines } from '../../text/advice.js';
 import { hideInReport } from '../../text/hide-secrets.js';
-import { chooseVhost, requireEntry } from './choose-vhost.js';
+import { chooseVhost } from './choose-vhost.js';
 import { clearKilledProbes, removeProbe } from './clean-up.js';
 import { leftBehind, notStarted, tripFindings } from './findings.js';
 import { type Entrance, type Probe, type Trip, tripsThrough, unlessAborted } from './round-trip.js';
@@ -86,7 +86,7 @@ async function runProbe(cluster: Cluster, { nodes }: Checked, options: ProbeOpti
   try {
     // A virtual host that is created while a node hangs cannot be deleted. This list waits for such a node.
     if (nodes.some(({ answers }) => !answers)) await unlessAborted(signal, () => listNodes(api, ['name', 'running']));
-    const [vhost, types, entrances] = await unlessAborted(signal, () =>
+    const [{ vhost, advice }, types, entrances] = await unlessAborted(signal, () =>
       Promise.all([
         chooseVhost(api, id),
         typesInUse(api, result.notChecked),
@@ -96,12 +96,11 @@ async function runProbe(cluster: Cluster, { nodes }: Checked, options: ProbeOpti
     const started: Probe = { cluster, id, vhost, signal, sessions: [] };
     probe = started;
     // After Ctrl-C, the clean-up must not overtake this request.
-    if (vhost === id)
-      await unlessAborted(late, () => putVhost(api, id, { description }).then(() => requireEntry(api, id)));
+    if (vhost === id) await unlessAborted(late, () => putVhost(api, id, { description }));
     cleared = clearKilledProbes(api, id, AbortSignal.any([end, options.signal]));
     const trips = await Promise.all(entrances.map((entrance, at) => tripsThrough(started, entrance, at + 1, types)));
     result.trips = trips.flat();
-    result.found.push(...tripFindings(result.trips));
+    result.found.push(...tripFindings(result.trips, advice));
   } catch (error) {
     result.found.push(notStarted(asUnknown(error) ?? (error as CliError)));
   } finally {
