@@ -10,7 +10,7 @@ import { runningMembers } from '../states.js';
 import { operatorOf } from './operator-of.js';
 
 const quorum = { 'x-queue-type': 'quorum' };
-const patiently = { timeout: 60_000, interval: 500 };
+const patiently = { timeout: 120_000, interval: 500 };
 
 async function open(name: string, lab: Lab, vhost: string): Promise<Broker> {
   const broker = new Broker(name, lab, lab.hosts[0] as LabHost, vhost);
@@ -29,13 +29,6 @@ async function delay(broker: Broker, seconds: number): Promise<void> {
   await broker.fill('jobs', 3, quorum, { headers: { 'x-opt-delivery-time': time } });
   await awaitCounts(broker, { messages: 5, messages_delayed: 3 });
 }
-
-const makeDue = (broker: Broker) =>
-  broker.host.run([
-    'rabbitmqctl',
-    'eval',
-    `{ok, Q} = rabbit_amqqueue:lookup(rabbit_misc:r(<<"${broker.vhost}">>, queue, <<"jobs">>)), rabbit_quorum_queue:retry_delayed(Q, all).`,
-  ]);
 
 withOwnLab({ suite: newestSuite, hosts: 3, prefix: 'nrc' }, 'delayed messages of quorum queues', (lab) => {
   beforeAll(async () => {
@@ -65,11 +58,11 @@ withOwnLab({ suite: newestSuite, hosts: 3, prefix: 'nrc' }, 'delayed messages of
     const blue = await open('blue', lab(), 'old');
     onTestFinished(async () => void (await blue.ask('DELETE', 'vhosts/new')));
     await blue.fill('classic', 1);
-    await delay(blue, 3600);
+    await blue.fill('jobs', 0, quorum);
     const { type } = operatorOf(blue.configEntry());
     await type('-C blue migrate-queues run -p old --into new --skip-federation --yes');
+    await delay(blue, 70);
     expect(await type('-C blue migrate-queues finish -p old --yes', 69)).toContain('3 delayed messages');
-    await makeDue(blue);
     await awaitCounts(blue, { messages_ready: 5 });
     expect(await type('-C blue migrate-queues finish -p old --yes')).toContain('moved 6 messages');
   });
@@ -99,12 +92,11 @@ withOwnLab({ suite: newestSuite, hosts: 3, prefix: 'nrc' }, 'delayed messages of
     }
 
     test('move-vhost blocks, or leaves them and fetches them later', { timeout: 600_000 }, async () => {
-      const { blue, green, move } = await both('later', 3600);
+      const { blue, green, move } = await both('later', 100);
       expect(await move('--yes', 69)).toContain('jobs (3 delayed messages');
       expect(await blue.serves()).toBe(true);
       expect(await move('--yes --allow-withheld-messages')).toContain('still on blue: jobs (3 delayed messages');
       expect(await green.numbers('jobs')).toEqual([0, 1]);
-      await makeDue(blue);
       await awaitCounts(blue, { messages_ready: 3 });
       await move('--yes');
       expect(await green.numbers('jobs')).toEqual([0, 1, 2]);
