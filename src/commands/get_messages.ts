@@ -8,7 +8,7 @@ import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { counted } from '../format/prose.js';
 import type { Layout, Result, Rows } from '../format/result.js';
 import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
-import { commandToType } from '../text/advice.js';
+import { commandToType, lines } from '../text/advice.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
@@ -57,6 +57,8 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
       request,
       (cause) => new DataError(`There is no queue "${args.queue}" in virtual host "${vhost}"`, { cause }),
     ).catch((error: unknown) => {
+      if (error instanceof DataError && error.message.startsWith('Invalid count value'))
+        throw Object.assign(error, { hint: lines(...this.#limitAdvice()) });
       const mayHaveRun = error instanceof TimedOut || (error instanceof Unavailable && error.reached);
       if (!removes || !mayHaveRun) throw error;
       const loss = `The broker may have removed up to ${counted(count, 'message')}, and none was printed.`;
@@ -95,13 +97,19 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
   }
 
   #warnOfCutAnswer(messages: readonly Message[]): void {
-    const { args, flags, note } = this.context;
+    const { flags, note } = this.context;
     const left = messages.at(-1)?.message_count ?? 0;
     if (messages.length >= flags.count || left === 0) return;
-    const dump = commandToType('dump-messages', [args.queue], { vhost: flags.vhost, file: 'FILE' });
     note(`Warning: the broker returned only ${counted(messages.length, 'message')}, although the queue has more.`);
-    note('  The settings management.polling_consumer.* limit one fetch over HTTP.');
-    note(`  To read all messages over AMQP: ${dump}`);
+    for (const line of this.#limitAdvice()) note(`  ${line}`);
+  }
+
+  #limitAdvice(): readonly string[] {
+    const dump = commandToType('dump-messages', [this.args.queue], { vhost: this.flags.vhost, file: 'FILE' });
+    return [
+      'The settings management.polling_consumer.* limit one fetch over HTTP.',
+      `To read all messages over AMQP: ${dump}`,
+    ];
   }
 
   async #warnOfDeliveryLimit(messages: readonly Message[]): Promise<void> {

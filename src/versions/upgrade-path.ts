@@ -183,7 +183,7 @@ const caveats: readonly UpgradeCaveat[] = [
   {
     applies: crosses(stricterHttpSpan),
     message:
-      'the HTTP API returns at most 1,000 messages for one fetch from a queue, refuses to publish during an alarm, and needs the tag administrator for some runtime parameters. Check the scripts that use it',
+      'the HTTP API refuses a request for more than 1,000 messages in one fetch from a queue, refuses to publish during an alarm, and needs the tag administrator for some runtime parameters. Check the scripts that use it',
   },
   {
     applies: crosses({ since: '4.3.9', until: '4.4.0', againSince: '4.4.2' }),

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import declareShovel from '../../src/commands/declare_shovel.js';
 import getMessages from '../../src/commands/get_messages.js';
-import { TimedOut } from '../../src/errors.js';
+import { DataError, TimedOut } from '../../src/errors.js';
 import { type Answers, runCommand } from './fakes.js';
 
 const policies = (limit?: number) =>
@@ -56,4 +56,10 @@ it.each([
     answers: { ...quorum(), 'PUT parameters/shovel/shop/s': undefined },
   });
   expect(notes[0]).toContain(text);
+});
+
+it('advises a dump if the broker refuses the count of a fetch', async () => {
+  const refusal = new DataError('Invalid count value: 1100. It must be an integer between 1 and 1000');
+  const { error } = await get({ 'POST queues/%2F/q/get': refusal }, { count: 1100 }, '4.4.2');
+  expect(error).toMatchObject({ hint: expect.stringContaining('dump-messages') });
 });

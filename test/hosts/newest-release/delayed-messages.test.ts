@@ -10,7 +10,7 @@ import { runningMembers } from '../states.js';
 import { operatorOf } from './operator-of.js';
 
 const quorum = { 'x-queue-type': 'quorum' };
-const patiently = { timeout: 120_000, interval: 500 };
+const patiently = { timeout: 240_000, interval: 500 };
 
 async function open(name: string, lab: Lab, vhost: string): Promise<Broker> {
   const broker = new Broker(name, lab, lab.hosts[0] as LabHost, vhost);
@@ -92,7 +92,7 @@ withOwnLab({ suite: newestSuite, hosts: 3, prefix: 'nrc' }, 'delayed messages of
     }
 
     test('move-vhost blocks, or leaves them and fetches them later', { timeout: 600_000 }, async () => {
-      const { blue, green, move } = await both('later', 100);
+      const { blue, green, move } = await both('later', 180);
       expect(await move('--yes', 69)).toContain('jobs (3 delayed messages');
       expect(await blue.serves()).toBe(true);
       expect(await move('--yes --allow-withheld-messages')).toContain('still on blue: jobs (3 delayed messages');

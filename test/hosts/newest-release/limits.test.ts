@@ -68,7 +68,7 @@ withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'nra' }, 'the limits of the n
     await own.type(`${declare} ${options} ${file} ${options.replaceAll('source', 'destination')} ${file}`);
 
     const { type } = operatorOf(entry);
-    expect(await type('-C blue get_messages dead -p shovels --count 1100')).toContain('only 1000 messages');
+    expect(await type('-C blue get_messages dead -p shovels --count 1100', 65)).toContain('dump-messages');
     await type(move);
     await expect.poll(() => countsOf(broker, ['archive']), { timeout: 30_000 }).toEqual([1200]);
     await broker.ask('DELETE', 'parameters/shovel/V/own');
