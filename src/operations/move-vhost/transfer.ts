@@ -171,7 +171,7 @@ export class Transfer {
   async #move(filled: readonly Count[], { stop, progressed, ...sessions }: Attempt): Promise<string | undefined> {
     const { from, to } = this;
     // Missing queues and the exchanges for retries are declared over HTTP.
-    await borrowPermissions(to, to.vhost);
+    await borrowPermissions(to, to.vhost, { isClosed: to.record.closed !== undefined });
     const there = await this.#receivers(filled);
     const isReady = ({ queue }: Count) => isServing(there.get(queue.name)?.definition.state ?? 'down');
     const { moving } = sessions;

@@ -46,9 +46,14 @@ export async function grant(run: VhostRun, vhost: string, permission: Permission
 
 /**
  * Gives rabbitctl's user full permissions until `returnPermissions`: a user who takes over was locked out too. With
- * `toEnter`, any present permission will do. Changing one can disconnect applications that share the login.
+ * `toEnter`, any present permission will do. Changing one can disconnect applications that share the login, unless
+ * the virtual host `isClosed` until the permission returns.
  */
-export async function borrowPermissions(run: VhostRun, vhost: string, { toEnter = false } = {}): Promise<void> {
+export async function borrowPermissions(
+  run: VhostRun,
+  vhost: string,
+  { toEnter = false, isClosed = false } = {},
+): Promise<void> {
   const { api, user } = run;
   // The permissions of an external user are not in RabbitMQ's database.
   if (!(await isFound(getVhost(api, vhost))) || !(await isFound(getUser(api, user)))) return;
@@ -57,7 +62,7 @@ export async function borrowPermissions(run: VhostRun, vhost: string, { toEnter 
   if (toEnter ? present !== undefined : permitsAll(present)) return;
   const { borrowed = [], access } = run.record;
   const before = present ?? access?.permissions.find(isOwn);
-  if (before && !permitsAll(before) && hasFeature(run.version, 'permission_changes_disconnect'))
+  if (!isClosed && before && !permitsAll(before) && hasFeature(run.version, 'permission_changes_disconnect'))
     run.warn(
       `user ${user} gets full permissions in ${vhost} for this run. RabbitMQ ${run.version} closes the connections of that user there now, and again when its own permissions return`,
     );

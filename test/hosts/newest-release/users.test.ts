@@ -17,6 +17,7 @@ import { outputOf, toolSays } from '../states.js';
 const timeout = 300_000;
 const placeOf = (lab: Lab): Place => [lab, lab.hosts[0] as LabHost];
 const all = { configure: '.*', write: '.*', read: '.*' };
+const limited = { ...all, configure: '^app' };
 const queues = { classic: {}, quorum: { 'x-queue-type': 'quorum' } };
 
 /** Resolves to a function that says whether the connection is still open. */
@@ -117,6 +118,8 @@ withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'ua' }, 'users of the newest 
     ];
     outputOf('rabbitmq-plugins enable', await host.run(['rabbitmq-plugins', 'enable', plugin]));
     await toolSays(host, 'eval', `${settings.map((one) => `application:set_env(${one})`).join(', ')}.`);
+    const internalOnly = 'application:set_env(rabbit, auth_backends, [rabbit_auth_backend_internal]).';
+    onTestFinished(async () => void (await toolSays(host, 'eval', internalOnly)));
     const external = new Operator(newest(), { hosts: [host], anonymous: true, api: { token_file: 'token' } });
     onTestFinished(() => external.leave());
     const rights = Object.keys(all).map((right) => `rabbitmq.${right}:rabbitctl-probe/*`);
@@ -136,6 +139,21 @@ withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'ua' }, 'users of the newest 
     movesKeepPasswords('to the newest release', older, newest);
     movesKeepPasswords('from the newest release', newest, older);
 
+    test('an abort returns the messages and the limited permission before the source opens', { timeout }, async () => {
+      const { blue, type, expectClean } = await moveScene(placeOf(newest()), placeOf(older()));
+      const { username, password } = newest();
+      await blue.ask('PUT', `permissions/V/${username}`, limited);
+      await blue.fill('quorum', 100, queues.quorum);
+      await type(`${there} --hook-switch false`, 75);
+      const abort = type('-C blue move-vhost abort --yes', 76);
+      await until('the source serves', () => blue.serves());
+      const isOpen = await connected(blue, username, password);
+      await abort;
+      expect(await blue.ask('GET', `permissions/V/${username}`)).toMatchObject(limited);
+      expect([await blue.numbers('quorum'), await isOpen()]).toEqual([range(100), true]);
+      await expectClean();
+    });
+
     test('a password that the older release cannot check blocks the move', { timeout }, async () => {
       const scene = await moveScene(placeOf(newest()), placeOf(older()));
       const hashing_algorithm = 'rabbit_password_hashing_pbkdf2_sha256';
@@ -151,7 +169,6 @@ withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'ua' }, 'users of the newest 
       const scene = await moveScene(placeOf(newest()), placeOf(second()));
       const { blue, green, type } = scene;
       const { username, password } = second();
-      const limited = { configure: '^app', write: '.*', read: '.*' };
       await blue.ask('PUT', `permissions/V/${username}`, limited);
       await blue.fill('quorum', 100, queues.quorum);
 
