@@ -54,6 +54,16 @@ export class Relay {
     this.#adjustFlow();
   }
 
+  /**
+   * amqplib gives up a broker from which it gets nothing for two heartbeats, so a held connection still reads one chunk
+   * twice in that interval. `seconds` is 0 without heartbeats.
+   */
+  keepAlive(seconds: number): void {
+    if (seconds === 0) return;
+    const timer = setInterval(() => this.#broker.resume(), seconds * 500).unref();
+    this.#client?.once('close', () => clearInterval(timer));
+  }
+
   destroy(): void {
     this.#broker.destroy();
     // Unlike destroy(), end() always reaches amqplib as an event that it handles.
@@ -76,7 +86,7 @@ export class Relay {
       if (client.writableEnded) return;
       this.#greeting = undefined;
       this.tap.write(chunk);
-      if (!client.write(chunk)) this.#broker.pause();
+      if (!client.write(chunk) || this.#isHeld) this.#broker.pause();
     });
     this.#adjustFlow();
   }

@@ -89,13 +89,20 @@ export class AmqpSession {
     onAbort(options.signal, abort);
     try {
       const { connect } = await import('amqplib');
-      const { vhost, heartbeat = 0 } = options;
-      const address = { hostname: 'localhost', vhost: encodeURIComponent(vhost), heartbeat, ...login };
+      // Without a heartbeat, amqplib accepts the broker's. With 0 it would turn heartbeats off.
+      const { vhost, heartbeat } = options;
+      const address = {
+        hostname: 'localhost',
+        vhost: encodeURIComponent(vhost),
+        ...(heartbeat && { heartbeat }),
+        ...login,
+      };
       const clientProperties = { connection_name: options.name, rabbitctl_id: options.id };
       return await relay.offer(async (path) => {
         const connection = await connect(address, { path, clientProperties });
         // The event `close` follows with the same error.
         connection.on('error', () => {});
+        relay.keepAlive((connection.connection as { readonly heartbeat?: number }).heartbeat ?? 0);
         return new AmqpSession(relay, connection, await connection.createConfirmChannel(), where, options);
       });
     } catch (error) {
