@@ -2,7 +2,14 @@ import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
 import { ApiUnavailable } from '../api/errors.js';
-import { getListeners, getOverview, hasStatisticsDisabled, type Listener } from '../api/overview.js';
+import {
+  getListeners,
+  getOverview,
+  hasStatisticsDisabled,
+  isTcp,
+  type Listener,
+  listenerPlace,
+} from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
 import { hideLogin } from '../text/hide-secrets.js';
@@ -100,9 +107,14 @@ export function chooseEndpoint(
   const api = parseEndpoint(settings.url);
   const own = listeners.filter((listener) => listener.node === node);
   if (own.length === 0) return amqpEndpoint(api.host, api.secure);
-  const portOf = (protocol: string) => own.find((listener) => listener.protocol === protocol)?.port;
+  const portOf = (protocol: string) => own.find((listener) => listener.protocol === protocol && isTcp(listener))?.port;
   const [plain, tls] = [portOf('amqp'), portOf('amqp/ssl')];
   if (tls !== undefined && (api.secure || plain === undefined)) return amqpEndpoint(api.host, true, tls);
+  const other = own.find(({ protocol }) => protocol === 'amqp' || protocol === 'amqp/ssl');
+  if (plain === undefined && other !== undefined)
+    throw new ConfigError(`${node} accepts AMQP only on ${listenerPlace(other)}, but rabbitctl needs a TCP port`, {
+      hint: 'Choose another node with -n, or add a port to its rabbitmq.conf: listeners.tcp.default = 5672',
+    });
   if (plain === undefined)
     throw new ConfigError(`${node} has no AMQP listener`, {
       hint: 'A node in maintenance mode accepts no clients. Choose another node with -n.',

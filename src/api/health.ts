@@ -1,6 +1,7 @@
 import { CheckFailed, DataError, NotFound } from '../errors.js';
 import { ApiRefused, ApiUnavailable } from './errors.js';
 import { type ManagementApi, type Path, path } from './management-api.js';
+import { getListeners, listenerPlace } from './overview.js';
 import { asRecord, expectObject } from './shapes.js';
 
 /** A resource alarm as the server reports it. Both fields should be names but are not validated. */
@@ -60,6 +61,32 @@ export async function healthCheckIfSupported(
     throw error;
   }
 }
+
+/**
+ * Returns the `expired` listeners of the certificate check. Since 4.3.7 its answer lacks `certfile` and `cacertfile`, so
+ * they come from the node's listeners. They stay absent without the tag monitoring or statistics. Throws API errors.
+ */
+export async function expiringListeners(
+  api: ManagementApi,
+  { expired }: HealthCheckResponse['answer'],
+): Promise<readonly Readonly<Record<string, unknown>>[]> {
+  const found = Array.isArray(expired) ? expired.map(asRecord) : [];
+  if (found.every(namesItsFiles)) return found;
+  const listeners = await getListeners(api);
+  return found.map((one) => {
+    const own = listeners.find(
+      ({ node, port, ip_address }) => node === one.node && port === one.port && ip_address === one.interface,
+    );
+    const { certfile, cacertfile = '' } = asRecord(own?.socket_opts);
+    return certfile === undefined ? one : { certfile, cacertfile, ...one };
+  });
+}
+
+export const namesItsFiles = (listener: object): boolean => 'certfile' in listener || 'cacertfile' in listener;
+
+/** `port 5671` or `the socket PATH`, for a listener of `expiringListeners`. */
+export const placeOfExpiring = ({ port, interface: address }: Readonly<Record<string, unknown>>): string =>
+  listenerPlace({ port: Number(port), ip_address: String(address) });
 
 /**
  * Reads `certfile_expires_on` of the certificate check: a date or the broker's complaint for each entry of the file. A

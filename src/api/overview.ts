@@ -47,9 +47,23 @@ export interface Listener {
   readonly node?: string;
   /** `amqp`, `amqp/ssl`, `clustering`, `http`, `https`, … */
   readonly protocol?: string;
+  /** For a Unix socket, its path. */
   readonly ip_address?: string;
+  /** 0 for a Unix socket. Ask `isTcp` before using it. */
   readonly port?: number;
+  /** With TLS, they name the `certfile` and the `cacertfile`. */
+  readonly socket_opts?: unknown;
 }
+
+/** False for a Unix socket, and for any other listener that cannot be reached at a host and port. */
+export const isTcp = (listener: Listener): listener is Listener & { readonly port: number } =>
+  Number.isInteger(listener.port) && Number(listener.port) > 0;
+
+export const isUnixSocket = ({ port }: Listener): boolean => port === 0;
+
+/** `port 5672` or `the socket /run/amqp.sock`. */
+export const listenerPlace = (listener: Listener): string =>
+  isTcp(listener) ? `port ${listener.port}` : `the socket ${listener.ip_address}`;
 
 /**
  * Fetches the overview without statistics, which is fast. The response then lacks the listeners but names the node for

@@ -35,7 +35,13 @@ type QueriedNode = Pick<Node, 'name' | 'host' | 'sudo'>;
 /** Returns the running node's listeners. Throws like `toolJson`, as do the other queries here. */
 export async function listenersViaTool(node: QueriedNode): Promise<Listener[]> {
   const { listeners } = asRecord(await queryTool(node, 'rabbitmq-diagnostics', 'listeners'));
-  return Array.isArray(listeners) ? listeners.map(asRecord) : [];
+  return Array.isArray(listeners) ? listeners.map(listenerOfTool) : [];
+}
+
+/** Converts a listener in a node tool's JSON, which has an `interface` in brackets. */
+export function listenerOfTool(item: unknown): Listener {
+  const row = asRecord(item);
+  return { ...row, ip_address: String(row.interface).replace(/^\[(.*)\]$/, '$1') };
 }
 
 /** The names of all members, as the running node knows them. */

@@ -1,5 +1,5 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { getListeners, getOverview, identityColumns, type Listener, type Overview } from '../api/overview.js';
+import { getListeners, getOverview, identityColumns, isTcp, type Listener, type Overview } from '../api/overview.js';
 import { hostOf, withPort } from '../config/addresses.js';
 import { Unavailable } from '../errors.js';
 
@@ -157,9 +157,11 @@ interface HttpListener {
 }
 
 const httpListeners = (listeners: readonly Listener[], name: string): HttpListener[] =>
-  listeners.flatMap(({ node, protocol, port }) =>
-    node === name && (protocol === 'http' || protocol === 'https') && port !== undefined ? [{ protocol, port }] : [],
-  );
+  listeners
+    .filter(isTcp)
+    .flatMap(({ node, protocol, port }) =>
+      node === name && (protocol === 'http' || protocol === 'https') ? [{ protocol, port }] : [],
+    );
 
 /** Returns candidate URLs, same scheme first. Never downgrades from TLS to plain HTTP. */
 function candidateUrls(url: string, listeners: readonly HttpListener[], name: string, other: string): string[] {

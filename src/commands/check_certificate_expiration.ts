@@ -1,8 +1,14 @@
-import { expiryTexts, healthCheckIfSupported } from '../api/health.js';
+import {
+  expiringListeners,
+  expiryTexts,
+  healthCheckIfSupported,
+  namesItsFiles,
+  placeOfExpiring,
+} from '../api/health.js';
 import { path } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { integer, oneOf } from '../cli/flags/input.js';
+import { onManyNodes } from '../cli/many-nodes.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { listenerPurpose } from '../status/listeners.js';
@@ -17,6 +23,7 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
   static override repeatable = true;
   static override readonly target = 'node';
   static override allNodes = true;
+  static override readonly partialAnswer = 'always';
   static override flags = {
     within: integer('period to check', 4),
     unit: oneOf('unit of --within', ['days', 'weeks', 'months', 'years'], 'weeks'),
@@ -39,7 +46,14 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
     if (!verdict.ok) {
       const { reason } = verdict.answer;
       const { rabbitmq } = await this.version();
-      const expired = toRecords(verdict.answer.expired).map((listener) =>
+      const listeners = await expiringListeners(node.api, verdict.answer);
+      if (
+        !listeners.every(namesItsFiles) &&
+        !this.settings.apiOnly.value &&
+        !onManyNodes(CheckCertificateExpiration, this.flags)
+      )
+        throw new NotOverHttp('a certificate expires, but HTTP does not name its file');
+      const expired = listeners.map((listener) =>
         padExpiryHours({ ...listener, purpose: listenerPurpose(String(listener.protocol), rabbitmq) }),
       );
       const message =
@@ -56,9 +70,6 @@ export default class CheckCertificateExpiration extends BaseCommand<typeof Check
 
 type Listener = Readonly<Record<string, unknown>>;
 
-const toRecords = (listeners: unknown): readonly Listener[] =>
-  Array.isArray(listeners) ? listeners.map(asRecord) : [];
-
 /** Pads hours to two digits like the node tool; HTTP returns "2026-12-22 4:28:36". */
 const padExpiryHours = (listener: Listener): Listener =>
   Object.fromEntries(
@@ -68,12 +79,13 @@ const padExpiryHours = (listener: Listener): Listener =>
 const padHours = (value: unknown): readonly string[] =>
   expiryTexts(value).map((date) => date.replace(/ (?=\d:)/, ' 0'));
 
-const describeExpiry = ({ port, protocol, ...files }: Listener): string => {
+const describeExpiry = (listener: Listener): string => {
   const expiries = ['certfile', 'cacertfile'].flatMap((key) => {
-    const texts = expiryTexts(files[`${key}_expires_on`]);
+    const file = listener[key] ?? `its ${key}`;
+    const texts = expiryTexts(listener[`${key}_expires_on`]);
     const dates = texts.filter((text) => /^\d/.test(text));
-    const complaints = texts.filter((text) => !dates.includes(text)).map((text) => `${files[key]}: ${text}`);
-    return [...(dates.length === 0 ? [] : [`${files[key]} expires on ${dates.join(', ')}`]), ...complaints];
+    const complaints = texts.filter((text) => !dates.includes(text)).map((text) => `${file}: ${text}`);
+    return [...(dates.length === 0 ? [] : [`${file} expires on ${dates.join(', ')}`]), ...complaints];
   });
-  return `port ${port} (${protocol}): ${expiries.join('; ')}`;
+  return `${placeOfExpiring(listener)} (${listener.protocol}): ${expiries.join('; ')}`;
 };

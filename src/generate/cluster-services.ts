@@ -1,4 +1,4 @@
-import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overview.js';
+import { getListeners, hasStatisticsDisabled, isUnixSocket, type Listener } from '../api/overview.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { memberNames } from '../cluster/discovery.js';
 import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
@@ -98,13 +98,13 @@ interface Endpoint {
   readonly address: string | undefined;
 }
 
-/** Returns a node's endpoints for a protocol, lowest port first. Omits loopback listeners. */
+/** Returns a node's endpoints for a protocol, lowest port first. Omits what only its machine can reach: loopback and sockets. */
 function endpointsOf(node: string, protocol: BalancerProtocol, listeners: readonly Listener[]): readonly Endpoint[] {
   const byPort = new Map<number, Endpoint>();
-  for (const { node: listenerNode, protocol: listenerProtocol, port: reportedPort, ip_address = '' } of listeners) {
-    if (listenerNode !== node || listenerProtocol !== listenerProtocols[protocol] || reportedPort === undefined)
-      continue;
-    const port = validatePort(node, reportedPort);
+  for (const listener of listeners) {
+    if (listener.node !== node || listener.protocol !== listenerProtocols[protocol] || isUnixSocket(listener)) continue;
+    const { ip_address = '' } = listener;
+    const port = validatePort(node, listener.port);
     const address = ['', '::', '0.0.0.0'].includes(ip_address) ? undefined : validateAddress(node, ip_address);
     if (address !== undefined && isLoopback(address)) continue;
     const existing = byPort.get(port);

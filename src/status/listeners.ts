@@ -56,8 +56,9 @@ export function listenerPurpose(protocol: string, version: string): string {
   return hasFeature(version, 'one_websocket') ? purpose : purpose.replace('WebSocket', 'WebSockets');
 }
 
-/** `::` → `[::]`; IPv4 as it is. */
-export const listenerInterface = (address: string): string => (address.includes(':') ? `[${address}]` : address);
+/** `::` → `[::]`; IPv4 and the path of a socket as they are. */
+export const listenerInterface = (address: string): string =>
+  /^[^/]*:[^/]*$/.test(address) ? `[${address}]` : address;
 
 /** Formats a listener as text, like that version's node tool. */
 export const listenerLine =

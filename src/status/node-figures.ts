@@ -4,7 +4,7 @@ import type { ClusterNode } from '../api/nodes.js';
 import type { Listener } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
-import { queryTool } from '../cluster/discovery.js';
+import { listenerOfTool, queryTool } from '../cluster/discovery.js';
 import { CheckFailed } from '../errors.js';
 
 export type NodeFigures = Pick<
@@ -48,7 +48,7 @@ export async function figuresByTool(node: Node): Promise<NodeFigures> {
 /** Returns the listeners of all running nodes. Throws the node tool's errors. */
 export async function clusterListenersByTool(node: Node): Promise<readonly Listener[]> {
   const { listeners } = asRecord(await queryTool(node, 'rabbitmqctl', 'cluster_status'));
-  const rows = Object.values(asRecord(listeners)).flat().map(asRecord);
+  const rows = Object.values(asRecord(listeners)).flat();
   if (rows.length === 0) throw new CheckFailed(`rabbitmqctl cluster_status on ${node.name} lists no listeners`);
-  return rows.map((row) => ({ ...row, ip_address: String(row.interface).replace(/^\[(.*)\]$/, '$1') }));
+  return rows.map(listenerOfTool);
 }

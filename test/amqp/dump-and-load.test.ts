@@ -192,6 +192,7 @@ it('load-messages names the first refused line, even if its answer comes after a
 
 it('AMQP never drops TLS unasked, and its URL takes no password', () => {
   const listeners = [
+    ...['a', 'c'].map((node) => ({ node, protocol: 'amqp', ip_address: '/run/amqp.sock', port: 0 })),
     { node: 'a', protocol: 'amqp', port: 5673 },
     { node: 'b', protocol: 'amqp/ssl', port: 5674 },
   ];
@@ -201,6 +202,7 @@ it('AMQP never drops TLS unasked, and its URL takes no password', () => {
     'amqps://mq:5674',
     'amqps://[::1]:5671',
   ]);
+  expect(() => origin('http://mq', 'c')).toThrow('c accepts AMQP only on the socket /run/amqp.sock');
   expect(() => origin('https://mq', 'a')).toThrow('only without TLS');
   expect(() => parseAmqpUrl('amqp://ann:HUSH@mq')).toThrow(/^--amqp-url takes (?!.*HUSH)/);
 });

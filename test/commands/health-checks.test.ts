@@ -111,6 +111,34 @@ describe('a 503 of a health check is its answer, not an outage', () => {
     });
   });
 
+  describe('check_certificate_expiration, if the answer names no file,', () => {
+    const listener = { node: 'rabbit@mq1', port: 5671, protocol: 'amqp/ssl' };
+    const expired = [{ ...listener, interface: '::', certfile_expires_on: ['2026-12-22 4:28:36'] }];
+    const errorWith = async (listeners: readonly object[], apiOnly = false) => {
+      const answers = {
+        'GET health/checks/certificate-expiration/4/weeks': failed({ reason: 'Certificates expiring', expired }),
+        'GET overview': { listeners },
+      };
+      return (await runCommand(checkCertificates, { flags: { within: 4, unit: 'weeks' }, answers, apiOnly })).error;
+    };
+
+    it('takes it from the listener', async () => {
+      const named = (node: string, certfile: string) => ({
+        ...listener,
+        node,
+        ip_address: '::',
+        socket_opts: { certfile },
+      });
+      const error = await errorWith([named('rabbit@mq2', '/other.pem'), named('rabbit@mq1', '/mq.pem')]);
+      expect(error?.message).toContain('port 5671 (amqp/ssl): /mq.pem expires on 2026-12-22 04:28:36');
+    });
+
+    it('asks the node tool, or else names the setting', async () => {
+      expect(await errorWith([])).toBeInstanceOf(NotOverHttp);
+      expect((await errorWith([], true))?.message).toContain('port 5671 (amqp/ssl): its certfile expires on');
+    });
+  });
+
   it('check_virtual_hosts without names still fails', async () => {
     const answers = { 'GET health/checks/virtual-hosts': failed({ reason: 'vhosts are down' }) };
     const { error } = await runCommand(checkVirtualHosts, { answers });

@@ -52,7 +52,7 @@ test('omits a running node from a protocol that it does not serve', async () => 
   ).toEqual(['amqp 5672 mq1:5672 mq2:5672 mq3:5672?', 'mqtt 1883 mq2:1883 mq3:1883?']);
 });
 
-test('uses the configured or the bound address of a node, never a loopback', async () => {
+test('uses the configured or the bound address of a node, never loopback or a Unix socket', async () => {
   const hosts = { [three[0]]: '10.0.0.1', [three[1]]: '[fe80::2]', [three[2]]: '127.0.0.1' };
   const listeners = [
     at(three[0], 'amqp', 5672),
@@ -60,6 +60,7 @@ test('uses the configured or the bound address of a node, never a loopback', asy
     at(three[2], 'amqp', 5672, '192.168.7.3'),
     at(three[2], 'http', 15_672, '127.0.0.1'),
     at(three[0], 'http', 15_672, '::1'),
+    at(three[0], 'amqp', 0, '/run/amqp.sock'),
   ];
   expect(await servicesOf(listeners, { hosts })).toEqual(['amqp 5672 10.0.0.1:5672 fe80::2:5672 192.168.7.3:5672']);
 });

@@ -1,14 +1,15 @@
 import { ApiUnavailable } from '../../api/errors.js';
-import { expiryTexts, healthCheckIfSupported } from '../../api/health.js';
+import { expiringListeners, expiryTexts, healthCheckIfSupported, placeOfExpiring } from '../../api/health.js';
 import { path } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
 import type { Node } from '../../cluster/cluster.js';
 import { CheckFailed } from '../../errors.js';
 import { askNodeTool, type NamedNode } from './node-queries.js';
 
 /** A certificate in a listener's `certfile` or `cacertfile`. The broker does not report its name. */
 export interface StoredCertificate {
+  /** Its path or, if that is unknown, a description: `the certfile of port 5671`. */
   readonly file: string;
+  readonly hasPath: boolean;
   readonly port: number;
   readonly isCa: boolean;
   /** In ms since 1970, or the broker's text about a certificate that it cannot use. */
@@ -32,11 +33,12 @@ export async function expiringInFiles(member: NamedNode, days: number): Promise<
 const isOtherEntry = ({ end }: StoredCertificate): boolean => /file provided contains an? \S+ entry/.test(String(end));
 
 async function reportedWithin(member: NamedNode, days: number): Promise<readonly StoredCertificate[]> {
-  const { expired } = (await overHttp(member.node, days)) ?? (await viaNodeTool(member, days));
-  return (Array.isArray(expired) ? expired.map(asRecord) : []).flatMap((listener) =>
+  const answer = (await overHttp(member.node, days)) ?? (await viaNodeTool(member, days));
+  return (await expiringListeners(member.node.api, answer)).flatMap((listener) =>
     ['certfile', 'cacertfile'].flatMap((kind) =>
       expiryTexts(listener[`${kind}_expires_on`]).map((text) => ({
-        file: typeof listener[kind] === 'string' ? listener[kind] : kind,
+        file: typeof listener[kind] === 'string' ? listener[kind] : `the ${kind} of ${placeOfExpiring(listener)}`,
+        hasPath: typeof listener[kind] === 'string',
         port: Number(listener.port),
         isCa: kind === 'cacertfile',
         end: parseTime(text),

@@ -1,7 +1,7 @@
 import { parseEndpoint } from '../../api/api-settings.js';
 import { healthCheckIfSupported } from '../../api/health.js';
 import { path } from '../../api/management-api.js';
-import type { Listener } from '../../api/overview.js';
+import { isTcp, type Listener, listenerPlace } from '../../api/overview.js';
 import type { ServedCertificate } from '../../api/served-certificates.js';
 import { listenersViaTool } from '../../cluster/discovery.js';
 import { isLoopback } from '../../config/addresses.js';
@@ -41,8 +41,8 @@ export interface Handshakes {
 /** Shakes hands with each TLS listener of a node, at the host of its API or through its tunnel. Throws no CliError but Interrupted. */
 export async function reachTlsListeners(member: Member): Promise<Handshakes> {
   const { found: listeners, unchecked: unlisted } = await askEach([member], listenersOf);
-  const byPort = new Map(listeners.filter(({ protocol }) => isTls(protocol)).map((one) => [one.port, one]));
-  const { found, unchecked } = await askEach([...byPort.values()], async (one) => [
+  const byPlace = new Map(listeners.filter(({ protocol }) => isTls(protocol)).map((one) => [listenerPlace(one), one]));
+  const { found, unchecked } = await askEach([...byPlace.values()], async (one) => [
     await reach(member, one, listeners),
   ]);
   return {
@@ -50,7 +50,9 @@ export async function reachTlsListeners(member: Member): Promise<Handshakes> {
     broken: found.filter((one) => 'reason' in one),
     gaps: [
       ...unlisted.map(({ error }) => `its TLS listeners are unknown: ${error.message}`),
-      ...unchecked.map(({ node: one, error }) => `no TLS handshake with port ${labelOf(one)}: ${error.message}`),
+      ...unchecked.map(
+        ({ node: one, error }) => `no TLS handshake with ${listenerPlace(one)} (${one.protocol}): ${error.message}`,
+      ),
     ],
   };
 }
@@ -75,10 +77,11 @@ async function reach(
   listener: Listener,
   all: readonly Listener[],
 ): Promise<ReachedListener | BrokenListener> {
+  if (!isTcp(listener)) throw new CheckFailed('rabbitctl connects only to TCP ports');
   const settings = await node.apiSettings?.();
   if (settings === undefined) throw new Defect(`${name} has no connection settings`);
   const api = parseEndpoint(node.api.url);
-  const port = Number(listener.port);
+  const { port } = listener;
   // In both cases, another server's certificate could pass for this listener's.
   if (![80, 443, ...all.map((one) => one.port)].includes(api.port))
     throw new CheckFailed(`the API's port ${api.port} is forwarded, so the address of this listener is unknown`);

@@ -52,7 +52,7 @@ function judgeServed(node: string, reached: readonly ReachedListener[], limits: 
 
 function judgeStored(
   node: string,
-  { file, port, isCa, end }: StoredCertificate,
+  { file, hasPath, port, isCa, end }: StoredCertificate,
   reached: readonly ReachedListener[],
   limits: Thresholds,
 ): readonly HealthFinding[] {
@@ -66,7 +66,8 @@ function judgeStored(
   if (!isCa) return [expiryFinding(node, `the certificate in ${file}`, end, limits)];
   const advice = lines(
     'Renew it if it signs certificates that are still in use, such as those of clients. Otherwise remove it from the file.',
-    `To identify the certificate by that date, list the file ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
+    hasPath &&
+      `To identify the certificate by that date, list the file ${commandOnMachine(node, ['openssl', 'storeutl', '-noout', '-text', '-certs', file])}`,
   );
   const subject = `a CA certificate in ${file}, ${chain ? 'which the listener does not serve' : 'whose use is unknown without a handshake'},`;
   return [{ ...expiryFinding(node, subject, end, limits), level: 'warning', advice }];

@@ -1,6 +1,7 @@
 import { healthCheckIfSupported } from '../../api/health.js';
 import { path } from '../../api/management-api.js';
 import { getEffectiveConfiguration } from '../../api/nodes.js';
+import { isTcp, type Listener, listenerPlace } from '../../api/overview.js';
 import { listenersViaTool } from '../../cluster/discovery.js';
 import { CheckFailed, NotFound } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
@@ -9,30 +10,34 @@ import { eachNode } from '../facts/node-queries.js';
 import type { AnsweringNode, Snapshot } from '../facts/snapshot.js';
 import type { HealthFinding, Outcome } from '../finding.js';
 
-/** Finds configured ports on which a node does not listen. */
+/** Finds configured ports and Unix sockets on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>
   eachNode(snapshot, 'listeners', async (member) => {
-    const configured = configuredPorts(await environmentOf(member));
-    const open = await openPorts(member);
-    return configured.filter(({ port }) => !open.includes(port)).map((missing) => findingOf(member.name, missing));
+    const configured = configuredListeners(await environmentOf(member));
+    const open = new Set((await openListeners(member, configured.every(isTcp))).map(listenerPlace));
+    return configured.filter((one) => !open.has(listenerPlace(one))).map((missing) => findingOf(member.name, missing));
   });
 
-async function openPorts({ name, node, overview }: AnsweringNode): Promise<readonly unknown[]> {
+async function openListeners(
+  { name, node, overview }: AnsweringNode,
+  needsOnlyPorts: boolean,
+): Promise<readonly Listener[]> {
   const listed = overview.listeners?.filter((listener) => listener.node === name);
-  if (listed?.length) return listed.map(({ port }) => port);
+  if (listed?.length) return listed;
   if (overview.disable_stats !== true) throw new CheckFailed('the node does not report its listeners');
+  if (!needsOnlyPorts) return listenersViaTool(node);
   // The check of a port on which no node listens fails with the list of open ports (since 3.8.10).
   const ports = (await healthCheckIfSupported(node.api, path`health/checks/port-listener/0`))?.answer.ports;
-  return Array.isArray(ports) ? ports : (await listenersViaTool(node)).map(({ port }) => port);
+  return Array.isArray(ports) ? ports.map((port) => ({ port })) : listenersViaTool(node);
 }
 
-const findingOf = (node: string, { protocol, port }: ConfiguredPort): HealthFinding => ({
+const findingOf = (node: string, listener: Listener): HealthFinding => ({
   check: 'listeners',
   level: 'critical',
   node,
-  value: port,
-  problem: `does not listen on port ${port} (${protocol}), although it is configured to`,
-  advice: `Restart the node to reopen the port. To find the cause: ${commandToType('log_tail', [], { node })}`,
+  ...(isTcp(listener) && { value: listener.port }),
+  problem: `does not listen on ${listenerPlace(listener)} (${listener.protocol}), although it is configured to`,
+  advice: `Restart the node to reopen the ${isTcp(listener) ? 'port' : 'socket'}. To find the cause: ${commandToType('log_tail', [], { node })}`,
 });
 
 /**
@@ -51,17 +56,22 @@ export async function environmentOf({ node, name }: Pick<AnsweringNode, 'node' |
   }
 }
 
-interface ConfiguredPort {
-  readonly protocol: string;
-  readonly port: number;
-}
-
-function configuredPorts(terms: string): readonly ConfiguredPort[] {
+function configuredListeners(terms: string): readonly Listener[] {
   return settingsOfTerms(terms).flatMap(({ name, value }) => {
     const protocol = Object.hasOwn(protocols, name) ? protocols[name] : undefined;
-    return protocol === undefined ? [] : portsIn(value).map((port) => ({ protocol, port }));
+    if (protocol === undefined) return [];
+    return [
+      // With port 0, the system chooses a free one.
+      ...portsIn(value.replaceAll(unixSocket, ''))
+        .map((port) => ({ protocol, port }))
+        .filter(isTcp),
+      ...[...value.matchAll(unixSocket)].map(([, socket = '']) => ({ protocol, ip_address: socket })),
+    ];
   });
 }
+
+/** The broker ignores the number. */
+const unixSocket = /\{\s*local,\s*(?:<<)?"([^"]*)"[^}]*\}/g;
 
 /** Maps port settings to protocols. Unset settings have defaults and are not checked. */
 const protocols: Readonly<Record<string, string>> = {

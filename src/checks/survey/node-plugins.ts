@@ -6,7 +6,7 @@ import { CheckFailed } from '../../errors.js';
 export interface PluginsAndListeners {
   /** The running plugins, without those that only run because another one needs them. */
   readonly plugins: readonly string[];
-  /** A protocol and a port: `mqtt:1883`. */
+  /** A protocol and a port, or the path of a socket: `mqtt:1883`, `amqp:/run/amqp.sock`. */
   readonly listeners: readonly string[];
 }
 
@@ -44,7 +44,7 @@ const isolated = (expressions: string): string => `
 
 /** `web_mqtt` for `https/web-mqtt:15676`, `mqtt` for `mqtt/ssl:8883`. */
 export function ownerOfListener(listener: string): string {
-  const protocol = listener.replace(/^https?\/|(\/ssl)?:\d+$/g, '').replace('-', '_');
+  const protocol = listener.replace(/^https?\/|(\/ssl)?:.*$/g, '').replace('-', '_');
   return protocol === 'amqp' ? 'rabbit' : /^https?$/.test(protocol) ? 'management' : protocol;
 }
 
@@ -57,6 +57,7 @@ const question = `
   [io:format("running ~s~n", [P]) || P <- Running],
   [io:format("plugin ~s~n", [P]) || P <- Running,
     lists:member(P, Listed) orelse (lists:prefix("rabbitmq_", atom_to_list(P)) andalso not lists:member(P, Needed))],
-  [io:format("listener ~s:~w~n", [element(3, L), element(6, L)]) || L <- rabbit_networking:node_listeners(node()),
+  Place = fun({local, Path}, _) -> Path; (_, Port) -> io_lib:format("~w", [Port]) end,
+  [io:format("listener ~s:~ts~n", [element(3, L), Place(element(5, L), element(6, L))]) || L <- rabbit_networking:node_listeners(node()),
     element(3, L) =/= clustering],
   io:format("plugins_file ~ts~n", [File]).`;

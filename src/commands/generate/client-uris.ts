@@ -51,7 +51,7 @@ async function runClientUris({ cluster, flags, outputFormat, note }: ClientUrisC
   const [service] = schemes.flatMap((scheme) => services.filter(({ name }) => name === scheme));
   if (service === undefined)
     throw new DataError(`no node of ${cluster.name} listens for ${schemes.join(' or ')}`, {
-      hint: `Loopback listeners do not count. Available protocols: ${services.map(({ name }) => name).join(', ') || 'none'}.`,
+      hint: `Listeners on loopback or on a Unix socket do not count. Available protocols: ${services.map(({ name }) => name).join(', ') || 'none'}.`,
     });
   const { protocol, servers, leftOut } = service;
   for (const line of describeDownNodes([service], 'now')) note(line);

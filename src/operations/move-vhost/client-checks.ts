@@ -3,7 +3,7 @@
 import { findAmqp10Use } from '../../amqp/amqp10.js';
 import type { ClientConnection } from '../../api/connections.js';
 import { listClientConnections, listConnections } from '../../api/connections.js';
-import { getListeners, hasStatisticsDisabled } from '../../api/overview.js';
+import { getListeners, hasStatisticsDisabled, isTcp, type Listener } from '../../api/overview.js';
 import { statisticsOff } from '../../checks/facts/missing-data.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { changedDefinitions } from '../../checks/topology/changed-definitions.js';
@@ -109,12 +109,10 @@ async function refusedClients({ options, ours, theirs, source, target }: MoveSur
     getListeners(theirs.cluster.api),
   ]);
   const named = (names: Iterable<string>) => [...names].map((name) => ({ name }));
-  const lacking = listeners.filter(
-    ({ protocol }) => offered.length > 0 && !offered.some((one) => one.protocol === protocol),
-  );
-  const usersOf = (protocol: string | undefined) =>
+  const lacking = listeners.filter((own) => offered.length > 0 && !offered.some((one) => kindOf(one) === kindOf(own)));
+  const usersOf = (kind: string) =>
     connections
-      .filter((one) => one.vhost === vhost && lacking.some((own) => own.protocol === protocol && own.port === one.port))
+      .filter((one) => one.vhost === vhost && lacking.some((own) => kindOf(own) === kind && own.port === one.port))
       .map(({ user }) => String(user));
   const speaking = (protocol: RegExp) =>
     named(
@@ -151,11 +149,11 @@ async function refusedClients({ options, ours, theirs, source, target }: MoveSur
         `${to} has no listener for MQTT, which the clients of these persistent sessions need`,
         'Enable the plugin rabbitmq_mqtt there.',
       ),
-      ...[...new Set(lacking.map(({ protocol }) => protocol))].flatMap((protocol) =>
+      ...[...new Set(lacking.map(kindOf))].flatMap((kind) =>
         about(
           levelOfMove(options),
-          named(usersOf(protocol)),
-          `${to} has no listener for ${protocol}, over which these users connect`,
+          named(usersOf(kind)),
+          `${to} has no listener for ${kind}, over which these users connect`,
           'Enable its plugin or its port there.',
         ),
       ),
@@ -165,3 +163,6 @@ async function refusedClients({ options, ours, theirs, source, target }: MoveSur
       : []),
   ];
 }
+
+/** A socket does not replace a port, nor a port a socket. */
+const kindOf = (listener: Listener): string => `${listener.protocol}${isTcp(listener) ? '' : ' on a Unix socket'}`;

@@ -273,7 +273,7 @@ async function laggingQueues({
   member,
   engine: { members },
 }: NodeContext): Promise<readonly (readonly CriticalQueue[])[]> {
-  const critical = await Promise.all(members.map(quorumCritical));
+  const critical = await Promise.all(members.map((reporter) => quorumCritical(reporter)));
   const names = members.map(({ name }) => name);
   const reporter = members[critical.findIndex((queues) => queues.length > 0)] ?? member;
   const structural = new Set(await findUnderReplicated(critical.flat(), reporter, names));

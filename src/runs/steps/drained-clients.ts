@@ -1,6 +1,6 @@
 import { listClientConnections } from '../../api/connections.js';
 import { path } from '../../api/management-api.js';
-import type { Listener } from '../../api/overview.js';
+import { isTcp, type Listener } from '../../api/overview.js';
 import { expectList } from '../../api/shapes.js';
 import { listenersViaTool } from '../../cluster/discovery.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -37,7 +37,7 @@ export function watchClients(member: Member): (peer: Member) => Promise<Remainin
   const clientsIn = (all: readonly Connection[]) => all.filter((one) => one.node === member.name && isClient(one));
   const isStream = ({ name, protocol }: Connection) =>
     protocol === undefined
-      ? listeners?.some((one) => one.protocol?.startsWith('stream') && name?.endsWith(`:${one.port}`))
+      ? listeners?.filter(isTcp).some((one) => one.protocol?.startsWith('stream') && name?.endsWith(`:${one.port}`))
       : protocol === 'stream';
 
   return async ({ node: { api } }) => {

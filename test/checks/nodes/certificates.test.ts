@@ -122,3 +122,11 @@ test("reads the broker's complaints about a file, and accepts a key beside the c
   expect(await withFile([key], ['2099-01-01 0:00:00', key])).toBe('');
   expect(await withFile([key])).toContain(`cannot be used: ${key.error}`);
 });
+
+test('describes a file whose path the broker does not report, and advises no command with it', async () => {
+  const port = await serve(lasting);
+  const answers = { [fileCheck]: failed({ expired: [{ port, cacertfile_expires_on: ['2020-01-01 0:00:00'] }] }) };
+  const said = await check([port], { answers });
+  expect(said).toContain(`a CA certificate in the cacertfile of port ${port}, which`);
+  expect(said).not.toContain('openssl');
+});

@@ -33,6 +33,16 @@ test('reports a configured port that the node does not listen on', async () => {
   ]);
 });
 
+test('tells Unix sockets from ports, and from each other', async () => {
+  const text = '[{rabbit,[{tcp_listeners,[{local,"/run/1.sock",7},{local,"/run/2.sock",0},5672]}]}]';
+  const at = (ip_address: string, port: number) => ({ node: three[0], protocol: 'amqp', ip_address, port });
+  const overview = { node: three[0], rabbitmq_version: '4.0.5', listeners: [at('/run/1.sock', 0), at('::', 5672)] };
+  const report = await healthOf([{ answers: { 'GET config/effective': text, 'GET overview': overview } }]);
+  expect(findingLines(report)).toEqual([
+    'critical listeners rabbit@mq1: does not listen on the socket /run/2.sock (amqp), although it is configured to',
+  ]);
+});
+
 test('reads plugin ports and ports that Erlang prints as text', async () => {
   const text = '[{rabbit,[{tcp_listeners,"PQ"}]},{rabbitmq_prometheus,[{tcp_config,[{port,15692}]}]}]';
   expect(
