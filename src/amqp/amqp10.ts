@@ -1,8 +1,10 @@
 // Since 4.0, the broker stores AMQP 1.0 messages as they are, and converts them for each reader of AMQP 0-9-1
 // (mc_amqpl:convert_from). Before, the plugin converted them on arrival, so a copy has all that the queue had.
+
 import { listConnections } from '../api/connections.js';
 import { getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { canSeeAllObjects } from '../cluster/visibility.js';
 import { asUnknown } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -55,7 +57,7 @@ export async function findAmqp10Use(
       text: `AMQP 1.0 clients have ${counted(found.length, 'connection')} to ${places}. ${loss}`,
     };
   }
-  const seesAll = user?.tags.some((tag) => tag === 'administrator' || tag === 'monitoring');
+  const seesAll = user !== undefined && canSeeAllObjects(user);
   if (seesAll && connections?.every(({ protocol }) => protocol !== undefined)) return undefined;
   return {
     isKnown: false,

@@ -1,5 +1,7 @@
 import { closedVhostsError, TagNeeded } from '../api/errors.js';
-import { type ManagementApi, path } from '../api/management-api.js';
+import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
+import { type ManagementApi, type Path, path } from '../api/management-api.js';
+import { getOverview, identityColumns } from '../api/overview.js';
 import { listUserPermissions } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
 import { streamItems } from '../api/shapes.js';
@@ -9,6 +11,7 @@ import { collectItems, type Items } from '../async/items.js';
 import { NotPermitted } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { commandToType } from '../text/advice.js';
+import { hasFeature } from '../versions/capabilities.js';
 import { isProbeVhost } from './probe-names.js';
 
 /**
@@ -72,12 +75,48 @@ export function requireWhole<Answer extends Result>(
   throw found === 0 ? gap : Object.assign(gap, { partial: result });
 }
 
+/**
+ * Like `healthCheckIfSupported`, but throws NotPermitted instead of a pass that covers only a part of the cluster. A
+ * failure is true for any user.
+ */
+export async function wholeHealthCheck(api: ManagementApi, check: Path): Promise<HealthCheckResponse | undefined> {
+  const verdict = await healthCheckIfSupported(api, check);
+  // On a single node, the broker passes the quorum check before it looks at any queue.
+  if (!verdict?.ok || verdict.answer.reason === 'single node cluster') return verdict;
+  const gap = await healthCheckGap(api, check);
+  if (gap !== undefined) throw gap;
+  return verdict;
+}
+
+/** The health checks that ignore what the user cannot see, with the test of what it must see. */
+const filteredChecks = [
+  ['health/checks/virtual-hosts', unlistedVhostsGap],
+  ['health/checks/node-is-quorum-critical', hiddenVhostsGap],
+  ['health/checks/quorum-queues-without-elected-leaders/all-vhosts', hiddenVhostsGap],
+] as const;
+
+/** The error for a user to whom a pass of this check proves nothing. */
+async function healthCheckGap(api: ManagementApi, check: Path): Promise<NotPermitted | undefined> {
+  const gapOf = filteredChecks.find(([start]) => check.startsWith(start))?.[1];
+  return gapOf !== undefined && (await mayFilterHealthChecks(api)) ? gapOf(api) : undefined;
+}
+
+/** False only for an administrator, and for a release that is known to filter no health check. */
+export async function mayFilterHealthChecks(api: ManagementApi): Promise<boolean> {
+  if ((await getCurrentUser(api)).tags.includes('administrator')) return false;
+  const { rabbitmq_version: version } = await getOverview(api, identityColumns);
+  return !version || !hasFeature(version, 'unfiltered_health_checks');
+}
+
 /** The error for a user who cannot list all virtual hosts. */
 export async function unlistedVhostsGap(api: ManagementApi): Promise<NotPermitted | undefined> {
   const user = await getCurrentUser(api);
-  if (canSeeAllObjects(user)) return undefined;
-  const message = `the answer may be incomplete: user "${user.name}" sees only the virtual hosts in which it has permissions`;
-  return new TagNeeded(message, { tag: 'monitoring', username: user.name });
+  return canSeeAllObjects(user) ? undefined : unlistedVhostsError(user);
+}
+
+function unlistedVhostsError({ name }: CurrentUser): TagNeeded {
+  const message = `the answer may be incomplete: user "${name}" sees only the virtual hosts in which it has permissions`;
+  return new TagNeeded(message, { tag: 'monitoring', username: name });
 }
 
 /** The error for a user from whom the queues and policies of some virtual hosts are hidden, or may be. */
@@ -94,11 +133,13 @@ export async function closedVhostsGap(
 }
 
 /**
- * Returns the virtual hosts whose queues and policies the server silently omits from this user's lists. Needs the tag
- * monitoring, which shows the names of all virtual hosts. Throws API errors.
+ * Returns the virtual hosts whose queues and policies the server silently omits from this user's lists. Throws API errors,
+ * and TagNeeded without the tag monitoring, which shows the names of all virtual hosts.
  */
 export async function hiddenVhosts(api: ManagementApi): Promise<readonly string[]> {
-  if ((await getCurrentUser(api)).tags.includes('administrator')) return [];
+  const user = await getCurrentUser(api);
+  if (user.tags.includes('administrator')) return [];
+  if (!canSeeAllObjects(user)) throw unlistedVhostsError(user);
   const hidden = new Set((await listVhosts(api, ['name'])).flatMap(({ name }) => name ?? []));
   // Only administrators may list permissions. Every virtual host has exchanges, and their list has the same filter.
   const query = { columns: 'vhost', disable_stats: true };

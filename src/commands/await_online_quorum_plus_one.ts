@@ -1,5 +1,6 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { checksAllQueues } from '../cli/support/access.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { pollHealthCheck } from '../status/node-check.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -10,6 +11,7 @@ const singleNodePrefix = 'Target node seems to be the only one in a single node 
 export default class AwaitOnlineQuorumPlusOne extends BaseCommand<typeof AwaitOnlineQuorumPlusOne> {
   static override readonly section = 'upgrade';
   static override summary = 'Waits until no quorum queue or stream would lose its majority without the node';
+  static override description = checksAllQueues;
   static override readonly tool = 'rabbitmq-upgrade';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;

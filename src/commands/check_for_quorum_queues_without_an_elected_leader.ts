@@ -1,7 +1,8 @@
-import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, text, vhost } from '../cli/flags/input.js';
+import { checksAllQueues } from '../cli/support/access.js';
+import { wholeHealthCheck } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { endangeredQueuesError } from '../status/node-check.js';
@@ -11,6 +12,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
 > {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a quorum queue has no responsive leader; since 4.0.8';
+  static override description = `${checksAllQueues} This applies only to --across-all-vhosts.`;
   static override readonly tool = 'rabbitmq-diagnostics';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
@@ -27,7 +29,7 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
 
   async run(): Promise<Result> {
     const { node, args, flags, outputFormat } = this.context;
-    const verdict = await healthCheckIfSupported(
+    const verdict = await wholeHealthCheck(
       node.api,
       flags['across-all-vhosts']
         ? path`health/checks/quorum-queues-without-elected-leaders/all-vhosts/pattern/${args.pattern}`

@@ -1,6 +1,7 @@
-import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { checksAllQueues } from '../cli/support/access.js';
+import { wholeHealthCheck } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { type CheckExemption, endangeredQueuesError, singleNodeExemption } from '../status/node-check.js';
@@ -9,6 +10,7 @@ import { hasFeature } from '../versions/capabilities.js';
 export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a queue would lose its quorum without the node';
+  static override description = checksAllQueues;
   static override readonly tool = 'rabbitmq-diagnostics';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
@@ -23,7 +25,7 @@ export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof Chec
 
   async run(): Promise<Result> {
     const { node, outputFormat, flags } = this.context;
-    const verdict = await healthCheckIfSupported(node.api, path`health/checks/node-is-quorum-critical`);
+    const verdict = await wholeHealthCheck(node.api, path`health/checks/node-is-quorum-critical`);
     if (verdict === undefined) throw new NotOverHttp('before 3.8.10 HTTP has no quorum check');
     const { reason } = verdict.answer;
     if (verdict.ok) {

@@ -1,15 +1,16 @@
-import { healthCheckIfSupported } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import type { Node } from '../cluster/cluster.js';
-import { unlistedVhostsGap } from '../cluster/visibility.js';
+import { unlistedVhostsGap, wholeHealthCheck } from '../cluster/visibility.js';
 import { CheckFailed } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 
 export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHosts> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Fails when a virtual host is down on the node';
+  static override description =
+    'Since 4.3.7, RabbitMQ checks all virtual hosts only for the tags monitoring and administrator. Other users get exit code 77 instead of a pass.';
   static override readonly tool = 'rabbitmq-diagnostics';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
@@ -39,7 +40,7 @@ export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHo
  * the list of virtual hosts.
  */
 async function downVhosts({ api, name }: Node): Promise<readonly string[]> {
-  const verdict = await healthCheckIfSupported(api, path`health/checks/virtual-hosts`);
+  const verdict = await wholeHealthCheck(api, path`health/checks/virtual-hosts`);
   if (verdict?.ok === true) return [];
   const reported = verdict?.answer['virtual-hosts'];
   if (Array.isArray(reported) && reported.length > 0) return reported.map(String);

@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkAlarms, type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
+import { checkAlarms, type HealthCheckResponse } from '../api/health.js';
 import type { ManagementApi, Path } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
 import { asRecord } from '../api/shapes.js';
 import type { Node } from '../cluster/cluster.js';
+import { wholeHealthCheck } from '../cluster/visibility.js';
 import { CheckFailed, CheckReport, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';
 import type { Alarm } from './cluster-status.js';
@@ -23,7 +24,7 @@ export async function runNodeCheck(
   check: Path,
   { successMessage: well, failureMessage, json, silent }: CheckOutputOptions,
 ): Promise<Result> {
-  const verdict = await healthCheckIfSupported(node.api, check);
+  const verdict = await wholeHealthCheck(node.api, check);
   if (verdict === undefined) throw new NotOverHttp('this version of RabbitMQ has no such check over HTTP');
   if (!verdict.ok) {
     const { status: _, reason, ...details } = verdict.answer;
@@ -63,7 +64,7 @@ export async function pollHealthCheck(
 ): Promise<HealthCheckResponse> {
   const end = Date.now() + seconds * 1000;
   for (;;) {
-    const verdict = await healthCheckIfSupported(api, check);
+    const verdict = await wholeHealthCheck(api, check);
     if (verdict === undefined) throw new NotOverHttp(`before 3.8.10 HTTP has no ${lacks}`);
     if (verdict.ok) return verdict;
     if (Date.now() >= end) {

@@ -25,6 +25,8 @@ export const features = {
   cluster_status_tags: { since: '4.0.4' },
   // rabbit_mgmt_external_stats: /api/nodes has erlang_version and rabbitmq_version of each member.
   erlang_release_of_members: { since: '4.2.4' },
+  // rabbit_mgmt_wm_health_check_*: only these public releases are known to judge every virtual host for any user.
+  unfiltered_health_checks: { until: ['3.13.8', '4.0.10', '4.1.9', '4.2.10', '4.3.7'] },
   // add_user_command.ex: a last line reminds the user to grant permissions.
   add_user_done_line: { since: '3.8.10' },
   // rabbit_channel: a reply through direct reply-to reaches no queue, so it counts as dropped (rabbit_volatile_queue ends that).

@@ -20,7 +20,7 @@ import nodeHealthCheck from '../../src/commands/node_health_check.js';
 import resetStatistics from '../../src/commands/reset_stats_db.js';
 import serverVersion from '../../src/commands/server_version.js';
 import { DataError, NotOverHttp, TimedOut } from '../../src/errors.js';
-import { booted, requests, runCommand } from './fakes.js';
+import { administrator, booted, requests, runCommand } from './fakes.js';
 
 const failed = (answer: Readonly<Record<string, unknown>>) =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });
@@ -151,7 +151,9 @@ describe('checks', () => {
     ['certificate-expiration/4/weeks', certificates, { flags: { within: 4, unit: 'weeks' } }],
     ['node-is-mirror-sync-critical', mirrorCritical, { rabbitmq: '3.10.8' }],
   ])('%s: handles a passing, a failing and a missing check', async (name, command, given) => {
-    expect((await runCommand(command, { ...given, answers: check(name, ok) })).error).toBeUndefined();
+    expect(
+      (await runCommand(command, { ...given, answers: { ...administrator, ...check(name, ok) } })).error,
+    ).toBeUndefined();
     const { error } = await runCommand(command, { ...given, answers: check(name, failed({ reason: 'not so well' })) });
     expect(error).toMatchObject({ exitCode: 69 });
     expect((await runCommand(command, given)).error).toBeInstanceOf(NotOverHttp);

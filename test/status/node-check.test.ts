@@ -12,7 +12,8 @@ function answering(...answers: readonly (object | Error)[]): ManagementApi {
   let asked = 0;
   return {
     url: 'http://mq1:15672',
-    request: async () => {
+    request: async (_method, route) => {
+      if (route === 'whoami') return { name: 'ops', tags: ['administrator'] };
       const answer = answers[Math.min(asked++, answers.length - 1)];
       if (answer instanceof Error) throw answer;
       return answer;

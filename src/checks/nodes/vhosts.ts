@@ -1,9 +1,10 @@
 import { path } from '../../api/management-api.js';
 import { listVhosts, type Vhost } from '../../api/vhosts.js';
 import { isProbeVhost } from '../../cluster/probe-names.js';
+import { unlistedVhostsGap, wholeHealthCheck } from '../../cluster/visibility.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
-import { eachNode, failedServerCheck, firstNode, type NamedNode } from '../facts/node-queries.js';
+import { eachNode, firstNode, type NamedNode } from '../facts/node-queries.js';
 import { askedDirectly, rowOf, type Snapshot } from '../facts/snapshot.js';
 import { type HealthFinding, joinNames, mergeOutcomes, type Outcome, subjectsNamed } from '../finding.js';
 
@@ -61,16 +62,19 @@ function findingsOf(name: string, all: readonly string[]): readonly HealthFindin
 
 /** Virtual hosts that are not up on this member. Throws API errors. */
 async function vhostsDown(member: NamedNode): Promise<readonly string[]> {
-  const answer = await failedServerCheck(member, path`health/checks/virtual-hosts`);
-  if (answer !== 'unknown') {
-    const names = answer?.['virtual-hosts'];
-    if (answer === undefined) return [];
-    return Array.isArray(names) ? names.map(String) : [String(answer.reason ?? 'unknown')];
-  }
-  return downOn(member.name, await vhostStates(member));
+  const verdict = await wholeHealthCheck(member.node.api, path`health/checks/virtual-hosts`);
+  if (verdict === undefined) return downOn(member.name, await vhostStates(member));
+  if (verdict.ok) return [];
+  const names = verdict.answer['virtual-hosts'];
+  return Array.isArray(names) ? names.map(String) : [String(verdict.answer.reason ?? 'unknown')];
 }
 
-const vhostStates = ({ node }: NamedNode): Promise<readonly Vhost[]> => listVhosts(node.api, ['name', 'cluster_state']);
+/** Throws NotPermitted if the user cannot list all virtual hosts. */
+async function vhostStates({ node: { api } }: NamedNode): Promise<readonly Vhost[]> {
+  const [vhosts, gap] = await Promise.all([listVhosts(api, ['name', 'cluster_state']), unlistedVhostsGap(api)]);
+  if (gap !== undefined) throw gap;
+  return vhosts;
+}
 
 /** Throws CheckFailed if the node's state is missing and no virtual host is known to be down. */
 function downOn(node: string, vhosts: readonly Vhost[]): readonly string[] {

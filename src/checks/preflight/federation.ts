@@ -5,6 +5,7 @@ import { getOverview } from '../../api/overview.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import type { QueryableMember } from '../../cluster/runs/member.js';
+import { hiddenVhostsGap } from '../../cluster/visibility.js';
 import { asUnknown, CliError } from '../../errors.js';
 import { cleanupKey, type ExchangeLink, listExchangeLinks } from '../../queues/rules/exchange-links.js';
 import { commandToType, lines } from '../../text/advice.js';
@@ -21,6 +22,8 @@ export async function federation(api: ManagementApi, stopped: readonly Queryable
   if (policies instanceof CliError) return toVerdicts('federation', [notChecked(policies.message)], '');
   const found = await findLinkLoss(api, policies, stopped).catch(orError);
   const blockers = found instanceof CliError ? [uncheckedBlocker(found)] : found;
+  const gap = blockers.length === 0 ? await hiddenVhostsGap(api).catch(orError) : undefined;
+  if (gap !== undefined) return toVerdicts('federation', [notChecked(gap.message)], '');
   return blockers.map((blocker) => ({ check: 'federation', ...blocker, override: 'federation-loss' }));
 }
 

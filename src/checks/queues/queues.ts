@@ -274,7 +274,7 @@ export function isLeaderless(queue: Queue): boolean {
 
 /**
  * Returns the quorum queues of all virtual hosts that this member sees without an elected leader. Undefined before 4.1,
- * which lacks the check. Throws API errors.
+ * which lacks the check. The caller reports hidden virtual hosts. Throws API errors.
  */
 export async function withoutElectedLeader({ node }: NamedNode): Promise<readonly CriticalQueue[] | undefined> {
   try {

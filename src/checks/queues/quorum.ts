@@ -1,28 +1,31 @@
-import { ApiRefused } from '../../api/errors.js';
+import { healthCheckIfSupported } from '../../api/health.js';
 import { path } from '../../api/management-api.js';
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { hasNotConnected } from '../../cluster/tool-connection.js';
-import { CheckFailed, NotFound } from '../../errors.js';
+import { mayFilterHealthChecks, wholeHealthCheck } from '../../cluster/visibility.js';
+import { CheckFailed, NotPermitted } from '../../errors.js';
 import { listPlacements } from '../../queues/queue-replicas.js';
 import { commandToType, lines } from '../../text/advice.js';
+import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.js';
 import {
   askNodeTool,
   askNodeToolOrThrow,
   eachNode,
   failedServerCheck,
+  firstNode,
   type NamedNode,
   runsWith,
 } from '../facts/node-queries.js';
-import { askedDirectly, membersOf, rowOf, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, joinQueueNames, type Outcome, queueSubjects } from '../finding.js';
+import { answering, askedDirectly, membersOf, rowOf, type Snapshot } from '../facts/snapshot.js';
+import { type HealthFinding, joinQueueNames, mergeOutcomes, type Outcome, queueSubjects } from '../finding.js';
 import { replicaAdvice, withMembers } from './replica-commands.js';
 import { stillThere } from './second-look.js';
 
 /**
  * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot
  * fix are reported separately. Calls `placements` only if a queue is critical. `confirm` selects among the others.
- * `canGrow` says whether the commands that add replicas can be advised now.
+ * `canGrow` says whether the commands that add replicas can be advised now. The caller reports hidden virtual hosts.
  */
 export async function checkQuorum(
   member: NamedNode,
@@ -31,7 +34,7 @@ export async function checkQuorum(
   confirm = async (degraded: readonly CriticalQueue[]) => degraded,
   canGrow = (_queues: readonly Queue[]) => true,
 ): Promise<readonly HealthFinding[]> {
-  const critical = await quorumCritical(member);
+  const critical = await visibleCritical(member);
   if (critical.length === 0) return [];
   const queues = await placements(member.node);
   const structural = underReplicated(critical, queues, members);
@@ -62,7 +65,7 @@ const byName = (a: CriticalQueue, b: CriticalQueue): number =>
 type Placements = typeof listPlacements;
 
 /** Runs `checkQuorum` on each node. The nodes share one list of queues. */
-export function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
+export async function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
   let list: ReturnType<Placements> | undefined;
   const shared: Placements = (node) => {
     list ??= listPlacements(node);
@@ -71,9 +74,23 @@ export function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
   const members = membersOf(snapshot.nodes);
   const canGrow = (queues: readonly Queue[]) =>
     members.every((name) => rowOf(name, snapshot.nodes) !== undefined) && !queues.some(lacksMajority);
-  return eachNode(askedDirectly(snapshot), 'quorum', (node) =>
-    checkQuorum(node, members, shared, (first) => stillThere(snapshot, first, () => quorumCritical(node)), canGrow),
+  const asked = askedDirectly(snapshot);
+  const visible = eachNode(asked, 'quorum', (node) =>
+    checkQuorum(node, members, shared, (first) => stillThere(snapshot, first, () => visibleCritical(node)), canGrow),
   );
+  return members.length === 1 ? visible : mergeOutcomes(await Promise.all([visible, hiddenPart(asked)]));
+}
+
+/** Lists the check as not checked if a node may have omitted queues from its answer. */
+async function hiddenPart(snapshot: Snapshot): Promise<Outcome> {
+  const { found, notChecked } = await firstNode(snapshot, 'quorum', async ({ node }) => {
+    const hidden = await (snapshot.hiddenVhosts?.() ?? hiddenVhosts(node.api));
+    if (hidden.length === 0) return [];
+    const filters = await Promise.all(answering(snapshot.nodes).map((one) => mayFilterHealthChecks(one.node.api)));
+    if (filters.includes(true)) throw new NotPermitted(hiddenVhostsReason(hidden));
+    return [];
+  });
+  return { found, notChecked: notChecked.map(({ check, reason }) => ({ check, reason })) };
 }
 
 const lacksMajority = ({ members, online }: Queue): boolean =>
@@ -91,11 +108,14 @@ export interface CriticalQueue {
 
 /**
  * Asks the node for its quorum-critical queues (the check is node-local) over HTTP, or through the node tool
- * before 3.8.10. A drained node is inherently critical, so call this before draining. Throws API and node tool errors.
+ * before 3.8.10. A drained node is inherently critical, so call this before draining. Throws API and node tool errors,
+ * and NotPermitted if there are none that the user can see, but some may be hidden.
  */
-export async function quorumCritical(member: NamedNode): Promise<readonly CriticalQueue[]> {
-  return criticalQueues(member, 'node-is-quorum-critical', 'check_if_node_is_quorum_critical');
+export async function quorumCritical(member: NamedNode, ask = wholeHealthCheck): Promise<readonly CriticalQueue[]> {
+  return criticalQueues(member, 'node-is-quorum-critical', 'check_if_node_is_quorum_critical', ask);
 }
+
+const visibleCritical = (member: NamedNode) => quorumCritical(member, healthCheckIfSupported);
 
 /** Like `quorumCritical`, without HTTP, which an unclustered node may refuse. */
 export const quorumCriticalByTool = (member: NamedNode): Promise<readonly CriticalQueue[]> =>
@@ -106,15 +126,11 @@ export async function criticalQueues(
   member: NamedNode,
   check: string,
   command: string,
+  ask = wholeHealthCheck,
 ): Promise<readonly CriticalQueue[]> {
-  try {
-    await member.node.api.request('GET', path`health/checks/${check}`);
-    return [];
-  } catch (error) {
-    if (error instanceof NotFound) return viaNodeTool(member, command);
-    if (!(error instanceof ApiRefused) || error.answer.status !== 'failed') throw error;
-    return queuesInAnswer(error.answer, String(error.answer.reason ?? error.message));
-  }
+  const verdict = await ask(member.node.api, path`health/checks/${check}`);
+  if (verdict === undefined) return viaNodeTool(member, command);
+  return verdict.ok ? [] : queuesInAnswer(verdict.answer, String(verdict.answer.reason ?? `${check} fails`));
 }
 
 async function viaNodeTool(member: NamedNode, command: string): Promise<readonly CriticalQueue[]> {

@@ -17,3 +17,7 @@ export const openPorts = 'ports 4369 and 25672 open between all nodes, both ways
 export const exceptDeadNode = 'neither for a dead node, with --allow-unreached-node';
 
 export const runDetection = `if the cluster is running, to detect an operation in progress: ${httpTo('one node', 'administrator')}`;
+
+/** The description of a check that the broker limits to the user's virtual hosts. */
+export const checksAllQueues =
+  'Since 4.3.7, RabbitMQ ignores the queues of virtual hosts in which the user has no permissions. To pass there, the user needs the tag administrator, or the tag monitoring and permissions in every virtual host. Other users get exit code 77 instead of a pass.';

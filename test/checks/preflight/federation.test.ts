@@ -26,6 +26,7 @@ const nodes = (isRunning = true) => [
   { name: 'rabbit@mq2', running: true },
 ];
 const federated: Answers = {
+  whoami: { name: 'ops', tags: ['administrator'] },
   policies: policy({ 'federation-upstream-set': 'all' }),
   exchanges: [{ vhost: 'shop', name: 'events', policy: 'federate' }],
   parameters: [upstream('west')],
@@ -152,4 +153,14 @@ test('a link has come back if it consumes under another cluster name, but not if
 test('a link is no client that a run must name or reconnect', async () => {
   const consumers = ['federation: events -> prod', 'orders'].map((name) => ({ queue: { vhost: '/', name } }));
   expect(await listConsumers(api({ consumers }, '4.2.5'))).toMatchObject([{ queue: 'orders' }]);
+});
+
+test('finds no link in a hidden virtual host, and says so', async () => {
+  const hidden = {
+    whoami: { name: 'eye', tags: ['monitoring'] },
+    vhosts: [{ name: 'shop' }],
+    policies: [],
+    exchanges: [],
+  };
+  expect(await stop(hidden)).toEqual([expect.stringMatching(/^warning: not checked: .* virtual host "shop"/)]);
 });

@@ -55,6 +55,7 @@ export interface Facts extends Partial<Omit<MemberSurvey, 'name' | 'member'>> {
 }
 
 const healthy: Answers = {
+  whoami: { name: 'ops', tags: ['administrator'] },
   'health/checks/alarms': { status: 'ok' },
   'health/checks/virtual-hosts': { status: 'ok' },
   'health/checks/node-is-quorum-critical': { status: 'ok' },
