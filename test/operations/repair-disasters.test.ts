@@ -166,6 +166,13 @@ describe('a lost majority', () => {
     expect(JSON.stringify(scene.events)).not.toContain('declare them again');
   });
 
+  it('pauses for another Raft group that gets no leader', async () => {
+    const scene = opened(openLostMajority({ replicas: 'group new_in_5_0' }));
+    expect((await scene.use('run')).code).toBe(75);
+    expect(endedOf(scene)).toContain('has not recovered the Raft group new_in_5_0');
+    expect((await scene.use('resume', { changed: { timeouts: {}, overrides: ['unavailable-queues'] } })).code).toBe(0);
+  });
+
   it('leaves no forced boot and no lock after an abort', async () => {
     const scene = opened(openLostMajority({ store: 'unnamed rabbit@mq4' }));
     expect((await scene.use('run')).code).toBe(75);

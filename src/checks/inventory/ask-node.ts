@@ -2,6 +2,7 @@ import { requireConnection } from '../../cluster/tool-connection.js';
 import { CheckFailed } from '../../errors.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
 import { script } from '../../ssh/script.js';
+import { withOtherGroups } from './raft-groups.js';
 
 /** The kinds of differences, with the meaning of their `detail`. */
 export type Kind =
@@ -30,6 +31,12 @@ export type Kind =
   | 'not_coordinating'
   /** The node does not vote in Khepri. Its Raft state. */
   | 'khepri'
+  /** A `RaftGroup` has a majority, but lacks the replica of a member, or counts a former member. That node. */
+  | 'group_gap'
+  | 'former_group'
+  /** It has no majority; with `group_alone`, because all others are former members. The missing nodes, with commas. */
+  | 'group_down'
+  | 'group_alone'
   /** The node does not see all members, so it has compared only its replicas of quorum queues. */
   | 'partial';
 
@@ -44,7 +51,7 @@ export interface Difference {
   readonly isEmpty?: true;
 }
 
-const question = script('checks/inventory/scripts/compare-node.erl').replace(/\n\s*/g, ' ').trim();
+const question = withOtherGroups(script('checks/inventory/scripts/compare-node.erl'));
 
 /** Asks a node in one call of its node tool. Throws CheckFailed and the errors of `Node.tool`. */
 export async function askDifferences(node: ToolNode): Promise<readonly Difference[]> {
@@ -74,7 +81,8 @@ export function decodeQueue(key: string): Pick<Difference, 'vhost' | 'name'> {
 }
 
 export const streamCoordinator = { vhost: '', name: 'rabbit_stream_coordinator' };
-export const isStreamCoordinator = ({ vhost }: Difference): boolean => vhost === streamCoordinator.vhost;
+export const isStreamCoordinator = ({ vhost, name }: Difference): boolean =>
+  vhost === streamCoordinator.vhost && name === streamCoordinator.name;
 
 /** The differences that `repair-node` mends. Throws like `askDifferences`. */
 export const listRepairable = async (node: ToolNode): Promise<readonly Difference[]> =>

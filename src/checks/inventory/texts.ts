@@ -11,6 +11,7 @@ import {
   queueSubjects,
 } from '../finding.js';
 import { type Difference, isStreamCoordinator, type Kind } from './ask-node.js';
+import { groupTitle } from './raft-groups.js';
 
 type Seen = Difference & { readonly node: string };
 type Group = readonly [Seen, ...Seen[]];
@@ -22,13 +23,15 @@ const clusterWide: readonly Kind[] = [
   'former_replica',
   'former_stream',
   'former_coordinator',
+  'former_group',
+  'group_gap',
 ];
 
-/** Makes one finding or note for each kind of difference and node. */
+/** Makes one finding or note for each kind of difference and node, and for each other Raft group. */
 export function describeDifferences(all: readonly Seen[]): Outcome {
   const groups = new Map<string, Map<string, Seen>>();
   for (const one of all) {
-    const key = `${one.kind} ${clusterWide.includes(one.kind) ? one.detail : one.node}`;
+    const key = `${one.kind} ${clusterWide.includes(one.kind) ? one.detail : one.node} ${one.kind.includes('group') ? one.name : ''}`;
     groups.set(key, (groups.get(key) ?? new Map()).set(`${one.vhost}\0${one.name}`, one));
   }
   return mergeOutcomes(
@@ -56,6 +59,9 @@ function note(group: Group, problem: string, advice: string): Outcome {
 /** An Erlang binary that a person can read, unless the text needs escapes. */
 export const erlangText = (text: string): string =>
   /^[\w ./:@=-]*$/.test(text) ? `<<"${text}">>` : `base64:decode("${Buffer.from(text).toString('base64')}")`;
+
+const erlangAtom = (text: string): string =>
+  /^[a-z][\w@]*$/.test(text) ? text : `binary_to_atom(${erlangText(text)}, utf8)`;
 
 export const memberMissing = 'while a member is missing, only the replicas of quorum queues are compared';
 
@@ -194,6 +200,37 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
         ...restart(node),
       ),
     ),
+  group_gap: (group, { name, detail }) =>
+    warning(
+      group,
+      `${groupTitle(name)} has no working replica on ${detail}, although that node runs`,
+      lines(
+        'A restart of that node starts a replica that has crashed. If the node has lost its data or runs a group of its own, remove it from the cluster and add it again.',
+        `To find the cause: ${commandToType('doctor', [detail])}`,
+      ),
+    ),
+  former_group: (group, { node, name, detail }) => {
+    const removal = `ra:remove_member({${erlangAtom(name)}, node()}, {${erlangAtom(name)}, ${erlangAtom(detail)}}).`;
+    return note(
+      group,
+      `${groupTitle(name)} still counts ${detail}, which is no longer a member, towards its majority`,
+      `To remove it: ${commandToType('eval', [removal], { node })}`,
+    );
+  },
+  group_down: (group, { node, name, detail }) =>
+    warning(
+      group,
+      `sees no majority of ${groupTitle(name)}, because these replicas do not work with its own: ${detail.replaceAll(',', ', ')}`,
+      `Clients that need this group fail on the node. To find the cause: ${commandToType('doctor', [node])}`,
+    ),
+  group_alone: (group, { node, name, detail }) => {
+    const shrink = `ra_server_proc:force_shrink_members_to_current_member({${erlangAtom(name)}, node()}).`;
+    return warning(
+      group,
+      `has no majority of ${groupTitle(name)}, which still counts the former members ${detail.replaceAll(',', ', ')}`,
+      `Clients that need this group fail. To make this node its only member: ${commandToType('eval', [shrink], { node })}`,
+    );
+  },
   partial: (_, { node }) => notChecked(['inventory'], memberMissing, node),
 };
 

@@ -1,4 +1,5 @@
 import { decodeQueue } from '../../checks/inventory/ask-node.js';
+import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.js';
 import { queueTitle } from '../../checks/survey/queue-copies.js';
 import { CheckFailed } from '../../errors.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
@@ -18,9 +19,11 @@ export interface StageResult {
   readonly lost: readonly string[];
   readonly down: readonly string[];
   readonly isCoordinatorDown: boolean;
+  /** The other Raft groups without a leader. */
+  readonly groups: readonly string[];
 }
 
-const program = script('operations/repair-node/scripts/stand-alone.erl').replace(/\n\s*/g, ' ').trim();
+const program = withOtherGroups(script('operations/repair-node/scripts/stand-alone.erl'));
 
 /** Runs one stage in the survivor's runtime. Throws CheckFailed and the errors of `Node.tool`. */
 export async function runStage(
@@ -51,5 +54,6 @@ export async function runStage(
     lost: queues('lost'),
     down: queues('down'),
     isCoordinatorDown: all('coordinator').length > 0,
+    groups: all('group').map(groupTitle),
   };
 }

@@ -144,15 +144,16 @@ async function standAlone(context: Context): Promise<void> {
   const lost = await forgetLostNodes(context, false);
   if (lost.length > 0) await deleteLostQueues(context, lost);
   await recordGivenUp(context, false);
-  const { down, isCoordinatorDown } = await shrinkQueues(context, lost.length > 0 || allowsQueueLoss(context));
+  const { down, isCoordinatorDown, groups } = await shrinkQueues(context, lost.length > 0 || allowsQueueLoss(context));
   const missing = [
     ...(isCoordinatorDown ? ['the stream coordinator, which manages all streams'] : []),
+    ...groups,
     ...(down.length > 0 ? [`these queues or streams: ${down.join(', ')}`] : []),
   ];
   if (missing.length === 0) return;
   const message = `RabbitMQ has not recovered ${missing.join(', and ')}`;
   const advice = '. Delete these queues and declare them again; the copy of the data keeps their files';
-  const findings = leaderless({ down, isCoordinatorDown }).map((name) => `RabbitMQ has not recovered ${name}`);
+  const findings = leaderless({ down, isCoordinatorDown, groups }).map((name) => `RabbitMQ has not recovered ${name}`);
   const accept = { override: 'unavailable-queues', findings, lead: 'To finish without them' };
   if (isAccepted(context.engine, accept)) return context.warn(down.length === 0 ? message : message + advice);
   throw new Paused('stand-alone', message, {
@@ -194,14 +195,17 @@ const allowsQueueLoss = ({ engine }: Context): boolean => engine.plan.options.ov
 /** In seconds without progress. An election among one replica takes a moment. */
 const settleTimeout = 60;
 
-type Unrecovered = Pick<StageResult, 'down' | 'isCoordinatorDown'>;
+type Unrecovered = Pick<StageResult, 'down' | 'isCoordinatorDown' | 'groups'>;
 
-const leaderless = ({ down, isCoordinatorDown }: Unrecovered): readonly string[] =>
-  isCoordinatorDown ? ['the stream coordinator', ...down] : down;
+const leaderless = ({ down, isCoordinatorDown, groups }: Unrecovered): readonly string[] => [
+  ...(isCoordinatorDown ? ['the stream coordinator'] : []),
+  ...groups,
+  ...down,
+];
 
 /** Returns what gets no leader. */
 async function shrinkQueues(context: Context, mayDelete: boolean): Promise<Unrecovered> {
-  const none: Unrecovered = { down: [], isCoordinatorDown: false };
+  const none: Unrecovered = { down: [], isCoordinatorDown: false, groups: [] };
   let left = none;
   const poll: Poll = async () => {
     left = none;

@@ -1,4 +1,5 @@
 import { joinNames } from '../../checks/finding.js';
+import { withOtherGroups } from '../../checks/inventory/raft-groups.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
@@ -138,15 +139,16 @@ export async function awaitElections(context: NodeContext): Promise<void> {
 }
 
 /**
- * Covers quorum queues and the stream coordinator; a node with Khepri boots only once Khepri has a leader. Does not ask
+ * Covers quorum queues, the stream coordinator and other groups; a node with Khepri boots only once Khepri has a leader. Does not ask
  * the replicas, because they do not answer while they replay their logs. Since 4.3, `nodes` is a map.
  */
-const countReplicasWithoutLeader = (clusterSize: number): string => `
+const countReplicasWithoutLeader = (clusterSize: number): string =>
+  withOtherGroups(`
 Up = [node() | nodes()],
 Queues = [element(1, amqqueue:get_pid(Q)) ||
   Q <- rabbit_amqqueue:list(), amqqueue:get_type(Q) =:= rabbit_quorum_queue,
   Stored <- [maps:get(nodes, amqqueue:get_type_state(Q))],
   Nodes <- [if is_map(Stored) -> maps:keys(Stored); true -> Stored end],
   lists:member(node(), Nodes), 2 * length(Nodes -- Up) < length(Nodes)],
-Coordinator = [rabbit_stream_coordinator || is_pid(whereis(rabbit_stream_coordinator)), 2 * length(Up) > ${clusterSize}],
-length([Name || Name <- Queues ++ Coordinator, ra_leaderboard:lookup_leader(Name) =:= undefined]).`;
+Parts = [Part || Part <- [rabbit_stream_coordinator | OtherGroups(rabbit_amqqueue:list())], is_pid(whereis(Part)), 2 * length(Up) > ${clusterSize}],
+length([Name || Name <- Queues ++ Parts, ra_leaderboard:lookup_leader(Name) =:= undefined]).`);

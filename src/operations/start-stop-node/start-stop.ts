@@ -4,6 +4,7 @@ import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
 import { isApplicationRunning } from '../../checks/facts/views.js';
 import { joinNames, messageOf, queueName } from '../../checks/finding.js';
 import { listRepairable } from '../../checks/inventory/ask-node.js';
+import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.js';
 import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import { deletedMetadata } from '../../checks/machine/metadata-files.js';
 import { federation } from '../../checks/preflight/federation.js';
@@ -228,7 +229,9 @@ async function assertLinksLoseNothing({ cluster, flags, note }: BrokerCommandInp
 /** A broker that refuses the node tool may still serve its queues. */
 async function criticalQueuesOf(member: Member, probe: BrokerProbe): Promise<readonly CriticalQueue[]> {
   try {
-    return (await isApplicationRunning(member, probe)) ? await quorumCriticalByTool(member) : [];
+    if (!(await isApplicationRunning(member, probe))) return [];
+    const [queues, groups] = await Promise.all([quorumCriticalByTool(member), groupsThatNeed(member.node)]);
+    return [...queues, ...groups.map(({ name }) => ({ name: groupTitle(name), vhost: '', type: 'process' }))];
   } catch (error) {
     if (!(error instanceof ToolCannotConnect)) throw error;
     const critical = await quorumCritical(member).catch(asUnknown);

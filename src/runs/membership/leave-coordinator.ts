@@ -1,3 +1,4 @@
+import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.js';
 import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
 import type { StateName } from '../../cluster/runs/state-name.js';
 import { TimedOut } from '../../errors.js';
@@ -9,11 +10,11 @@ import type { NodeContext } from '../engine/node-turn.js';
 import { atomOf } from '../steps/broker-calls.js';
 import { runCtl } from '../steps/node-tool.js';
 
-const removal = script('runs/membership/scripts/leave-coordinator.erl').replace(/\n\s*/g, ' ').trim();
+const removal = withOtherGroups(script('runs/membership/scripts/leave-coordinator.erl'));
 
 /**
- * Removes a former member from the stream coordinator. After a reset, RabbitMQ does that up to 30 s later. If another
- * node fails before then, the coordinator can lose its majority. Throws Paused.
+ * Removes a former member from the stream coordinator and the other Raft groups. After a reset, RabbitMQ does that up
+ * to 30 s later, or never. If another node fails before then, a group can lose its majority. Throws Paused.
  */
 export async function leaveCoordinator(
   context: NodeContext,
@@ -22,22 +23,34 @@ export async function leaveCoordinator(
 ): Promise<void> {
   const { engine, member, peers } = context;
   const expression = `Gone = ${atomOf(member.name)}, ${removal}`;
+  let group: string | undefined;
   const poll = async (): Promise<true | string> => {
     await engine.lock.check();
     const { code, stdout, stderr } = await engine.fromPeers(member, (peer) => runCtl(peer, ['eval', expression]));
-    return code === 0 || `the stream coordinator has not removed ${member.name}: ${reasonIn(stderr || stdout)}`;
+    group = /\{:?raft_group,\s*:?(\w+)/.exec(stderr + stdout)?.[1];
+    return (
+      code === 0 ||
+      `${group ? groupTitle(group) : 'the stream coordinator'} has not removed ${member.name}: ${reasonIn(stderr || stdout)}`
+    );
   };
   try {
     await context.wait(poll, { timeout: 60, every: 3000, report });
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
+    const members = `ra:members({local, {${group ?? 'rabbit_stream_coordinator'}, node()}}).`;
     const command = commandToType('eval', [members], { node: peers[0]?.name });
-    const hint =
-      error.hint ?? `The stream coordinator may have no leader, and streams need one. To see its members: ${command}`;
+    const guess = group
+      ? 'The group may have no leader.'
+      : 'The stream coordinator may have no leader, and streams need one.';
+    const hint = error.hint ?? `${guess} To see its members: ${command}`;
+    const consent = group
+      ? { override: 'unavailable-queues', findings: [`${groupTitle(group)} keeps ${member.name}`] }
+      : streamsStop(member.name);
     // A repair must not leave the node stopped because of a coordinator that was broken before.
-    if (engine.plan.options.kind === 'repair-node' || isAccepted(engine, streamsStop(member.name)))
+    if (engine.plan.options.kind === 'repair-node' || isAccepted(engine, consent))
       return context.warn(`${error.message}. ${hint}`);
-    throw new Paused(state, error.message, { node: member.name, hint, cause: error });
+    const wayOut = group && { accept: { ...consent, lead: 'To continue, although that group may not work' } };
+    throw new Paused(state, error.message, { node: member.name, hint, cause: error, ...wayOut });
   }
 }
 
@@ -98,7 +111,5 @@ const unlessNoCoordinator = [
 ].join(' ');
 const hasLeader = `${unlessNoCoordinator} ({ok, _, _} = ra:members(Own, 10000)).`;
 const takesLead = `${unlessNoCoordinator} (already_leader = ra:transfer_leadership(Own, Own)).`;
-
-const members = 'ra:members({local, {rabbit_stream_coordinator, node()}}).';
 
 const reasonIn = (output: string): string => output.replace(/\s+/g, ' ').trim().slice(0, 120);

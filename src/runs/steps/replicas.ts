@@ -1,5 +1,6 @@
 import { synchroniseQueue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
+import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.js';
 import { listSyncingQueues, mirrorCritical } from '../../checks/queues/mirrors.js';
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queues/quorum.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -15,12 +16,28 @@ export const awaitQuorum: Step = {
   state: 'await-quorum',
   // A drained node is always reported as critical. The check ran before the drain.
   isDone: (facts) => hasReachedPhase(facts, 'drained'),
-  perform: awaitQuorumSafe,
+  perform: async (context) => {
+    await awaitQuorumSafe(context);
+    await context.wait(() => describeGroups(context), { every: 3000 });
+  },
 };
 
 /** Waits until no queue would lose its majority without the node. */
 export function awaitQuorumSafe(context: NodeContext): Promise<void> {
   return context.wait(async () => describeCritical(await blockingQueues(context, context.member)));
+}
+
+/** Names another Raft group that needs the node. If all its replicas run, waiting cannot help, so this only warns. */
+async function describeGroups({ engine, member, warn }: NodeContext): Promise<true | Remaining> {
+  const groups = await groupsThatNeed(member.node);
+  const blocking = isLifted(engine, 'unavailable-queues') ? [] : groups.filter(({ missing }) => missing.length > 0);
+  const [first] = blocking;
+  if (first === undefined) {
+    for (const { name } of groups) warn(`${groupTitle(name)} has no majority while this node is stopped`);
+    return true;
+  }
+  const reason = `${groupTitle(first.name)} would lose its majority, because it lacks ${first.missing.join(', ')}`;
+  return { reason, left: blocking.length, unit: 'groups', hint: `To see the remedy: ${commandToType('health')}` };
 }
 
 /**

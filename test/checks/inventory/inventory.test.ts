@@ -40,6 +40,17 @@ describe('the answers of the nodes', () => {
     expect(report).toMatchObject({ level: 'ok', notes: [{ problem: expect.stringContaining('rabbit@mq3') }] });
   });
 
+  test('name each other Raft group that lacks a majority or a replica', async () => {
+    const alone = says(['group_alone', '\0rabbit_sole_conn_ra', 'rabbit@old'], ['group_alone', '\0new', 'rabbit@old']);
+    const gap = says(['group_gap', '\0mqtt_node', three[0]]);
+    const report = await healthOf([alone, gap, gap]);
+    expect(findingLines(report).toSorted()).toEqual([
+      expect.stringContaining('rabbit@mq1: has no majority of the Raft group new, which'),
+      expect.stringContaining('rabbit@mq1: has no majority of the Raft group rabbit_sole_conn_ra (the sole'),
+      expect.stringContaining('mqtt_node (the client ids of MQTT) has no working replica on rabbit@mq1'),
+    ]);
+  });
+
   test('advise to delete a stream only after all nodes have been asked for it', async () => {
     const { notes } = await healthOf([{}, says(['left_stream', '\0__events_17'])], { diagnoses: true });
     expect(notes?.[0]?.advice).toMatch(/rpc:multicall.*\[\] = .*still_declared.*delete_stream/);

@@ -41,6 +41,8 @@ export function runOwnTool(
       return json({ result: 'ok' });
     case 'eval':
       if (words.some((word) => word.includes('replicas_asked'))) return { stdout: 'replicas_asked\n' };
+      if (words.some((word) => word.includes('groups_listed')))
+        return { stdout: `${node.raftGroups ?? ''}groups_listed\n` };
       if (words.some((word) => word.includes('quorum_relaxed_checks'))) machineOf(node).relaxedBroker = node.broker;
       if (words.some((word) => word.includes('plugins_file'))) return pluginsAndListeners(world, node, words.join(' '));
       if (words.some((word) => word.includes('rabbit_amqqueue:delete('))) return deleteQueues(world, words.join(' '));

@@ -102,6 +102,8 @@ export interface SimulatedNode {
   isForced?: boolean;
   /** How many of its replicas know no leader. */
   leaderless?: number;
+  /** Its lines about the other Raft groups. */
+  raftGroups?: string;
   /** The node that a file in its data names as given up. */
   hasGivenUp?: string | undefined;
   /** The id in its metadata store, if that is not the cluster's. */

@@ -97,6 +97,14 @@ Khepri = fun() ->
     _ -> [{khepri, Named("khepri"), atom_to_list(State)} || State <- [RaftState(rabbitmq_metadata)], not lists:member(State, [leader, follower, unknown])]
   end
 end,
+OtherGroupGaps = fun(Queues, Members) ->
+  [{Kind, Named(atom_to_list(Group)), lists:join(",", [atom_to_list(N) || N <- Nodes])} || {Group, All, Missing, Apart} <- GroupStates(Queues),
+    {Kind, Nodes} <- case {2 * length(Missing) < length(All), All -- Missing =:= [Me] andalso Missing -- Members =:= Missing} of
+      {true, _} -> [{group_gap, [N]} || N <- Missing ++ Apart, lists:member(N, Members)] ++ [{former_group, [N]} || N <- Missing -- Members];
+      {false, true} -> [{group_alone, Missing}];
+      {false, false} -> [{group_down, Missing}]
+    end]
+end,
 Look = fun() ->
   IsDrained = (catch rabbit_maintenance:is_being_drained_local_read(Me)) =:= true,
   (rabbit:is_running() andalso not rabbit:is_booting() andalso not IsDrained) orelse throw(not_in_service),
@@ -111,7 +119,8 @@ Look = fun() ->
   %% Without all members, this node's metadata may be old, and streams without a majority stop.
   DeadReplicas(Quorum) ++ LostCoordinator() ++ OnFormerMembers(Queues, Members) ++
   case Members -- Running of
-    [] -> StuckReplicas(Quorum) ++ LeftReplicas(Quorum) ++ Streams(OfType(rabbit_stream_queue)) ++ Classic(OfType(rabbit_classic_queue)) ++ CoordinatorMembers(Members) ++ Khepri();
+    [] -> StuckReplicas(Quorum) ++ LeftReplicas(Quorum) ++ Streams(OfType(rabbit_stream_queue)) ++ Classic(OfType(rabbit_classic_queue)) ++ CoordinatorMembers(Members) ++ Khepri() ++
+      OtherGroupGaps(Queues, Members);
     _ -> [{partial, Named(""), ""}]
   end
 end,

@@ -50,13 +50,21 @@ ShrinkStreams = fun() ->
   after sys:resume(osiris_server_sup)
   end
 end,
+%% A group that has data here, but does not run, would wait for the lost nodes once it starts.
+StoredGroups = fun() ->
+  [Group || {System, _, _, _} <- supervisor:which_children(ra_systems_sup), System =/= quorum_queues,
+    {Group, _} <- ra_directory:list_registered(System), not lists:member(Group, [rabbitmq_metadata, rabbit_stream_coordinator])]
+end,
 Perform = fun
   (look) -> ok;
   %% With Mnesia, Khepri's group is absent or has no other member.
   (store) ->
     Peers = case whereis(rabbitmq_metadata) of undefined -> []; _ -> Others(rabbitmq_metadata) end,
     case Peers -- Gone of
-      [] -> Peers =:= [] orelse Force(rabbitmq_metadata);
+      [] ->
+        Peers =:= [] orelse Force(rabbitmq_metadata),
+        %% The boot may wait for another group too. The stage `replicas` reports those that fail.
+        [catch (Others(Group) -- Gone =:= [] andalso Force(Group)) || rabbit:is_booting(), Group <- StoredGroups()];
       Unnamed -> [Say(unnamed, "~s", [N]) || N <- Unnamed]
     end,
     case rabbit:is_running() andalso not rabbit:is_booting() of
@@ -99,6 +107,7 @@ Perform = fun
       (whereis(rabbit_stream_coordinator) =:= undefined andalso Own(rabbit_stream_queue) =:= []) orelse ShrinkStreams()
     catch _:_ -> Say(coordinator, "down", [])
     end,
+    [try Force(Group) catch _:_ -> Say(group, "~ts", [Group]) end || Group <- lists:usort(OtherGroups(All()) ++ StoredGroups())],
     %% The coordinator may never answer for a stream that has no replica, so the deletion does not wait for it.
     Each([Q || MayDelete, Q <- Lost()], fun(Q) ->
       #{name := Id} = amqqueue:get_type_state(Q),
