@@ -79,7 +79,8 @@ function numberOf(term: Term): number | bigint | undefined {
 
 /** A host name or an IP address, without brackets. An IPv4 address on an IPv6 socket is plain IPv4. */
 export const address = typed('string', (term) => {
-  const found = term instanceof Tuple ? tableCell(term) : textOf(term);
+  // The address of a Unix socket is `{local, Path}`.
+  const found = term instanceof Tuple ? tableCell(term).replace(/^\{local, (.*)\}$/, '$1') : textOf(term);
   return found === 'unknown'
     ? null
     : found

@@ -59,7 +59,10 @@ export async function handOverCoordinator(context: NodeContext): Promise<void> {
   const last = lastNode(context);
   if (last === undefined) return;
   const poll = async () => {
-    const { code, stdout, stderr } = await runCtl(last, ['eval', takesLead]);
+    const { code, stdout, stderr } = await runCtl(last, [
+      'eval',
+      withOtherGroups(`${leavesOldGroups(context.member.name)} ${takesLead}`),
+    ]);
     return code === 0 || `${last.name} does not lead the stream coordinator: ${reasonIn(stderr || stdout)}`;
   };
   // `assertCoordinatorSurvives` follows, and pauses with the ways out.
@@ -102,6 +105,14 @@ const streamsStop = (node: string) => ({
 /** The only node that stays. In a repair, the leaving node comes back. */
 const lastNode = ({ engine, peers }: NodeContext) =>
   peers.length === 1 && engine.plan.options.kind !== 'repair-node' ? peers[0] : undefined;
+
+/** Old versions of Ra cannot force a group to shrink afterwards. If this fails, `leaveCoordinator` reports the group. */
+const leavesOldGroups = (leaving: string): string =>
+  [
+    `[ra:remove_member({Other, node()}, {Other, ${atomOf(leaving)}}) ||`,
+    'not lists:keymember(force_shrink_members_to_current_member, 1, ra_server_proc:module_info(exports)),',
+    'Other <- OtherGroups(rabbit_amqqueue:list())],',
+  ].join(' ');
 
 // If the cluster has a stream and this node has no coordinator, only the leaving node has one.
 const unlessNoCoordinator = [
