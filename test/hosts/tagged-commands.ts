@@ -54,6 +54,15 @@ const shovel: Request = [
 const mirrorsNothing: Line = { result: 69 };
 
 /** Command lines that change nothing, separated by semicolons. */
+/** For a command of policymakers that later versions leave to administrators. */
+const administratorWith = (feature: Parameters<typeof hasFeature>[1]): Line => ({
+  tag: (version) => (hasFeature(version, feature) ? 'administrator' : undefined),
+  mayName: 'policymaker',
+});
+
+/** The same releases stopped policymakers from writing limits as a parameter. */
+const limitsByAdministrator = administratorWith('direct_uris_only_for_administrators');
+
 export const reads: Lines = {
   ...each(`
     await_online_nodes 1; check_for_quorum_queues_without_an_elected_leader .*;
@@ -91,10 +100,7 @@ export const reads: Lines = {
   ),
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
-  list_global_parameters: {
-    tag: (version) => (hasFeature(version, 'mqtt_parameters_only_for_administrators') ? 'administrator' : undefined),
-    mayName: 'policymaker',
-  },
+  list_global_parameters: administratorWith('mqtt_parameters_only_for_administrators'),
   // These versions show feature flags only to administrators.
   cluster_status: { tag: { '3.8.9': 'administrator', '3.10.8': 'administrator' }, mayName: 'monitoring' },
   list_feature_flags: { tag: { '3.8.9': 'administrator', '3.10.8': 'administrator' } },
@@ -138,10 +144,10 @@ export const writes: Lines = {
   'enable_vhost_deletion_protection w': { before: [vhost] },
   'disable_vhost_deletion_protection w': { before: [vhost, ['POST', 'vhosts/w/deletion/protection']] },
   'delete_vhost w': { before: [vhost, unprotected] },
-  'set_vhost_limits {"max-connections":500}': {},
-  clear_vhost_limits: { before: [vhostLimit] },
-  'set_parameter vhost-limits limits {"max-connections":500}': {},
-  'clear_parameter vhost-limits limits': { before: [vhostLimit] },
+  'set_vhost_limits {"max-connections":500}': limitsByAdministrator,
+  clear_vhost_limits: { ...limitsByAdministrator, before: [vhostLimit] },
+  'set_parameter vhost-limits limits {"max-connections":500}': limitsByAdministrator,
+  'clear_parameter vhost-limits limits': { ...limitsByAdministrator, before: [vhostLimit] },
   'set_global_parameter w 7': {},
   'import_definitions DEFINITIONS': {},
   'clear_global_parameter w': { before: [global] },
@@ -173,8 +179,9 @@ export const writes: Lines = {
   post_upgrade: {},
   'enable_feature_flag quorum_queue': {},
   'set_cluster_name NODE': {},
-  'declare_shovel w --source-queue w --destination-exchange amq.fanout': { before: [gone('parameters/shovel/%2F/w')] },
-  'declare_upstream w --uri amqp://': { before: [gone('parameters/federation-upstream/%2F/w')] },
+  'declare_shovel w --source-queue w --source-uri amqp://guest@localhost --destination-exchange amq.fanout --destination-uri amqp://guest@localhost':
+    { before: [gone('parameters/shovel/%2F/w')] },
+  'declare_upstream w --uri amqp://guest@localhost': { before: [gone('parameters/federation-upstream/%2F/w')] },
   'delete_shovel w': { before: [shovel], listed: 'shovels' },
   'restart_shovel w': {
     before: [shovel],

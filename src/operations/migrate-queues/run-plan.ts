@@ -18,7 +18,6 @@ import type { PlanResult } from '../../runs/engine/procedure.js';
 import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
 import { entersWithoutConnection } from '../../runs/vhosts/link-uris.js';
-import { oversizedFindings } from '../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { shovelsWithoutUser } from './access.js';
 import { besideStates, nextCommands } from './beside.js';
@@ -32,6 +31,7 @@ import { endRecordFindings } from './plan/record-size.js';
 import { messagesText, speedText, vhostLines } from './plan/report.js';
 import { referenceSpeed, totalOf } from './plan/speed.js';
 import { takeMigrationSurvey } from './plan/survey.js';
+import { oversizedAmong } from './plan/vhost-checks.js';
 import { convertedQueues, planVhost } from './plan/vhost-plan.js';
 import { withheldFindings } from './plan/window-checks.js';
 import { awaitsFinish, connectedClientLines, unfinishedError } from './status.js';
@@ -211,9 +211,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...clusterVerdicts(survey, plans, { into: to, 'skip-federation': migration.skipsFederation }).map(
       allowedBy(overrides),
     ),
-    ...toVerdicts('message-size', oversizedFindings(survey.version, survey.settings, backlogs), '').map(
-      allowedBy(overrides),
-    ),
+    ...toVerdicts('message-size', oversizedAmong(survey, from, moved), '').map(allowedBy(overrides)),
     ...toVerdicts('limits', endRecordFindings(survey.version, migration, backlogs), ''),
     { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', problem: clients.join('\n') },
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),

@@ -18,7 +18,7 @@ import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '..
 import { noteAbsent } from '../../runs/steps/one-side.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
-import { oversizedFindings } from '../../runs/vhosts/oversized-messages.js';
+import { oversizedFindings, sampleBacklogs } from '../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
@@ -123,7 +123,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
       ...toVerdicts('delivery-limit', isExposed ? await checkShovelNode(cluster, vhost, source, target) : [], ''),
       ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
       ...toVerdicts('permissions', await checkShovelUser(cluster, rabbitmq), ''),
-      ...toVerdicts('message-size', messages > 0 ? await checkMessageSize(cluster, nodes, source) : [], '').map(
+      ...toVerdicts('message-size', messages > 0 ? await checkMessageSize(cluster, vhost, nodes, source) : [], '').map(
         allowedBy(options.overrides),
       ),
       ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
@@ -164,16 +164,19 @@ async function checkShovelUser({ api }: Cluster, version: string): Promise<reado
 
 async function checkMessageSize(
   cluster: Cluster,
+  vhost: string,
   nodes: Awaited<ReturnType<typeof visibleNodes>>,
   source: QueueFacts,
 ): Promise<readonly RunFinding[]> {
   const { rabbitmq } = await cluster.version();
   if (!hasFeature(rabbitmq, 'shovels_drop_oversized_messages')) return [];
   const settings = nodes === undefined ? [] : await readSettings(cluster, nodes);
-  // The bytes come from the statistics, which may still count messages that have left.
-  const messages = Math.max(source.counts?.messages ?? 0, source.sample?.messages ?? 0);
-  const backlog = { name: source.name, messages, bytes: bytesIn(source) };
-  return oversizedFindings(rabbitmq, settings, [backlog]);
+  const { name, counts, sample } = source;
+  const backlogs =
+    sample && counts?.messages !== 0
+      ? [{ name, ...sample }]
+      : await sampleBacklogs(cluster.api, vhost, [{ name, ...(counts && { messages: counts.messages }) }]);
+  return oversizedFindings(rabbitmq, settings, backlogs);
 }
 
 /** The count of a quorum queue lacks the messages of the last seconds. */

@@ -1,10 +1,14 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { hasStatisticsDisabled } from '../../api/overview.js';
+import { listQueues, type Queue } from '../../api/queues.js';
+import { systemClock } from '../../async/clock.js';
 import { joinNames } from '../../checks/finding.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { sizeText } from './node-room.js';
 
-interface Backlog {
+export interface SampledBacklog {
   readonly name?: string;
   readonly messages?: number | null | undefined;
   readonly bytes: number | null | undefined;
@@ -21,7 +25,7 @@ const [defaultLimit, formerLimit] = [16 * 2 ** 20, 128 * 2 ** 20];
 export function oversizedFindings(
   version: string,
   settings: readonly { readonly maxMessageBytes?: number | undefined }[],
-  queues: readonly Backlog[],
+  queues: readonly SampledBacklog[],
 ): readonly RunFinding[] {
   if (!hasFeature(version, 'shovels_drop_oversized_messages')) return [];
   const known = settings.flatMap(({ maxMessageBytes }) => maxMessageBytes ?? []);
@@ -39,7 +43,7 @@ export function oversizedFindings(
   const needed = Math.max(formerLimit, ...certain.map(({ bytes }) => Math.min(bytes ?? 0, 4 * formerLimit - 1)));
   const file = '90-max_message_size.conf';
   const raise = `Or write max_message_size = ${needed} to the file ${file}, and install it: ${commandToType('rolling-restart', [], { put: file })}`;
-  const names = (some: readonly Backlog[]) =>
+  const names = (some: readonly SampledBacklog[]) =>
     joinNames(some.map(({ name = '', bytes }) => (typeof bytes === 'number' ? name : `${name} (size unknown)`)));
   const loss: RunFinding = {
     level: 'blocker',
@@ -58,4 +62,29 @@ export function oversizedFindings(
     ),
   };
   return [...(certain.length > 0 ? [loss] : []), ...(possible.length > 0 ? [risk] : [])];
+}
+
+/**
+ * Returns what the statistics show of the queues that are not empty now. A message from the time of a higher limit is
+ * older than any sample, so later messages do not matter. Waits up to 15 s for the first sample of a new queue.
+ */
+export async function sampleBacklogs(
+  api: ManagementApi,
+  vhost: string,
+  queues: readonly Queue[],
+  sleep = systemClock.sleep,
+): Promise<readonly SampledBacklog[]> {
+  const filled = queues.filter(({ messages, exclusive }) => messages !== 0 && !exclusive);
+  if (filled.length === 0) return [];
+  for (let seconds = 0; ; seconds++) {
+    const rows = new Map((await listQueues(api, vhost, ['messages', 'message_bytes'])).map((row) => [row.name, row]));
+    const backlogs = filled.map(({ name = '', messages }) => {
+      const { message_bytes: bytes, messages: sampled } = rows.get(name) ?? {};
+      return typeof bytes === 'number' ? { name, messages: sampled, bytes } : { name, messages, bytes: undefined };
+    });
+    // A queue without a count is down, and will get no sample.
+    const isAwaited = backlogs.some(({ name, messages, bytes }) => bytes === undefined && messages && rows.has(name));
+    if (!isAwaited || seconds === 15 || (seconds === 0 && (await hasStatisticsDisabled(api)))) return backlogs;
+    await sleep(1000);
+  }
 }

@@ -3,7 +3,8 @@ import type { Override } from '../../../src/cluster/runs/run-options.js';
 import { planFromSurvey } from '../../../src/operations/migrate-queues/plan/migration-plan.js';
 import { referenceSpeed } from '../../../src/operations/migrate-queues/plan/speed.js';
 import type { MigrationSurvey } from '../../../src/operations/migrate-queues/plan/survey.js';
-import { oversizedFindings } from '../../../src/runs/vhosts/oversized-messages.js';
+import { oversizedFindings, sampleBacklogs } from '../../../src/runs/vhosts/oversized-messages.js';
+import { fakeApi } from '../../commands/fakes.js';
 
 const mib = 2 ** 20;
 const [certain, possible] = [[['blocker', undefined]], [['blocker', 'oversized-messages']]];
@@ -43,8 +44,34 @@ it.each<[Override[], string | undefined, string]>([
     settings: [{ maxMessageBytes: 16 * mib }],
     disabledFlags: [],
     vhostNames: ['shop'],
-    vhosts: [{ name: 'shop', queues, limits: {}, routes: new Map(), ...lists }],
+    vhosts: [
+      {
+        name: 'shop',
+        queues,
+        backlogs: [{ name: 'orders', messages: 1000, bytes: 20 * mib }],
+        limits: {},
+        routes: new Map(),
+        ...lists,
+      },
+    ],
   } as unknown as MigrationSurvey;
   const { verdicts } = planFromSurvey(survey, { vhost: 'shop', into }, referenceSpeed, overrides);
   expect(verdicts.filter(({ check }) => check === 'message-size')).toMatchObject([{ level }]);
+});
+
+it.each([
+  ['a busy queue whose last sample was empty', [{ messages: 0, message_bytes: 0 }], false, 0, []],
+  ['a new queue', [{}, {}, { messages: 5, message_bytes: 50 }], false, 2, []],
+  ['a queue that has shrunk since its sample', [{ messages: 1000, message_bytes: 20 * mib }], false, 0, possible],
+  ['a queue that gets no sample', [{}], false, 15, possible],
+  ['a queue without statistics', [{}], true, 0, possible],
+])('judges %s', async (_, samples, isOff, seconds, expected) => {
+  let waited = 0;
+  const api = fakeApi({
+    'GET queues/shop': () => [{ name: 'orders', ...(samples[waited] ?? samples.at(-1)) }],
+    'GET overview': { disable_stats: isOff },
+  });
+  const backlogs = await sampleBacklogs(api, 'shop', [{ name: 'orders', messages: 5 }], async () => void waited++);
+  const found = oversizedFindings('4.4.2', [{ maxMessageBytes: 16 * mib }], backlogs);
+  expect([waited, found.map(({ level, override }) => [level, override])]).toEqual([seconds, expected]);
 });

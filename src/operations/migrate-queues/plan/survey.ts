@@ -31,6 +31,7 @@ import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
 import { type Routes, readRoutes } from '../../../queues/rules/routes.js';
 import { countColumns, findWithheld, type Withheld } from '../../../queues/withheld-messages.js';
 import { dropsWhileKeptOut, entersAs } from '../../../runs/vhosts/link-uris.js';
+import { type SampledBacklog, sampleBacklogs } from '../../../runs/vhosts/oversized-messages.js';
 import { figuresByTool } from '../../../status/node-figures.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.js';
@@ -77,6 +78,8 @@ export interface NodeSettings {
 
 export interface VhostSurvey extends VhostObjects {
   readonly withheld?: readonly Withheld[];
+  /** Empty if the shovels of this version drop no message for its size. */
+  readonly backlogs?: readonly SampledBacklog[];
   readonly name: string;
   readonly defaultQueueType: string | undefined;
   readonly permissions: readonly Permission[];
@@ -117,8 +120,11 @@ export async function takeMigrationSurvey(cluster: Cluster, only: string | undef
   for (const vhost of all.filter(({ name }) => only === undefined || name === only)) {
     if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) givenVhost(vhost);
     const isOwn = (item: { readonly vhost?: string }) => item.vhost === vhost.name;
+    const found = await surveyVhost(api, vhost, hasStatistics);
+    const sized = hasFeature(rabbitmq, 'shovels_drop_oversized_messages') ? found.queues : [];
     vhosts.push({
-      ...(await surveyVhost(api, vhost, hasStatistics)),
+      ...found,
+      backlogs: await sampleBacklogs(api, found.name, sized),
       limits: limits.find(isOwn)?.value ?? {},
       connections: connections.filter(isOwn),
       endpoints: endpoints.filter(isOwn),

@@ -188,8 +188,12 @@ function limits(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly 
 }
 
 /** With --into, only `finish` starts shovels, and its own plan checks the messages that are left by then. */
-function messageSizes({ version, settings }: MigrationSurvey, plan: VhostPlan): readonly RunFinding[] {
-  const found = oversizedFindings(version, settings, [...convertedQueues(plan), ...plan.kept]);
+function messageSizes(survey: MigrationSurvey, plan: VhostPlan): readonly RunFinding[] {
+  const found = oversizedAmong(
+    survey,
+    plan.name,
+    [...convertedQueues(plan), ...plan.kept].map(({ name }) => name),
+  );
   if (plan.into === undefined) return found;
   return found.map(({ problem }) => ({
     level: 'warning',
@@ -335,4 +339,19 @@ function access({ user, vhostNames }: MigrationSurvey, vhost: VhostSurvey, { int
       'give --into a new name',
     ).map((found) => ({ ...found, separator: ': ' })),
   ];
+}
+
+/** The findings of `oversizedFindings` for the queues of a virtual host whose messages move. */
+export function oversizedAmong(
+  survey: MigrationSurvey,
+  vhost: string,
+  moved: readonly string[],
+): readonly RunFinding[] {
+  const names = new Set(moved);
+  const backlogs = survey.vhosts.find(({ name }) => name === vhost)?.backlogs ?? [];
+  return oversizedFindings(
+    survey.version,
+    survey.settings,
+    backlogs.filter(({ name = '' }) => names.has(name)),
+  );
 }
