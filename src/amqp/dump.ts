@@ -7,6 +7,7 @@ import { type DeliveryLimit, findDeliveryLimit, isLowLimit } from '../queues/rul
 import { hasSingleConsumer } from '../queues/single-consumer.js';
 import { findWithheld, withheldText } from '../queues/withheld-messages.js';
 import { commandToType } from '../text/advice.js';
+import { hasFeature } from '../versions/capabilities.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
 import { amqp10Losses, convertsAmqp10, findAmqp10Use } from './amqp10.js';
 import { countQueue } from './count-queue.js';
@@ -165,6 +166,8 @@ export class Dump {
     const { vhost, queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
     const { cluster, signal, note } = this.#context;
     if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
+    // This comes first, so that a message that becomes due meanwhile is counted as ready.
+    const withheld = await this.#describeWithheld();
     const { ready, consumers } = await countQueue(session, cluster, vhost, { ...definition, name: queue });
     if (hasSingleConsumer(definition) && consumers > 0 && this.#type === 'quorum')
       throw new CheckFailed(`quorum queue "${queue}" delivers only to its single active consumer`, {
@@ -174,7 +177,9 @@ export class Dump {
       note(
         `Warning: queue "${queue}" has ${counted(consumers, 'consumer')}. The dump lacks the messages that they take or hold.`,
       );
-    await this.#checkWithheld(consumers === 0 && this.#request.removes && ready < limit);
+    // An operator who empties a queue into a file may delete it next, so that dump must not succeed while messages stay.
+    if (consumers === 0 && this.#request.removes && ready < limit) this.#rest = withheld;
+    else if (withheld !== undefined) note(`Warning: ${withheld}.`);
     // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
     const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer(definition));
     const count = Math.min(ready, limit);
@@ -189,17 +194,16 @@ export class Dump {
     return reader.read(count, { polls });
   }
 
-  /** Whoever empties a queue into a file may delete it next, so that dump must not succeed while messages stay. */
-  async #checkWithheld(shouldEmpty: boolean): Promise<void> {
-    if (this.#type !== 'quorum') return;
+  /** Says what the dump will lack because the queue does not deliver it. */
+  async #describeWithheld(): Promise<string | undefined> {
+    if (this.#type !== 'quorum') return undefined;
     const { vhost, queue } = this.#request;
-    const { cluster, signal, note } = this.#context;
+    const { cluster, signal } = this.#context;
     const counts = await getQueueCounts(cluster.api, vhost, queue);
+    if (counts.messages === undefined && hasFeature((await cluster.version()).rabbitmq, 'quorum_delayed_messages'))
+      return `queue "${queue}" does not report its messages, so the dump may lack delayed ones`;
     const [withheld] = await findWithheld(cluster.api, vhost, [counts], (ms) => systemClock.sleep(ms, signal));
-    if (withheld === undefined) return;
-    const text = `the dump lacks what queue "${queue}" does not deliver now: ${withheldText(withheld)}`;
-    if (shouldEmpty) this.#rest = text;
-    else note(`Warning: ${text}.`);
+    return withheld && `the dump lacks what queue "${queue}" does not deliver now: ${withheldText(withheld)}`;
   }
 
   async *#copy(chunks: AsyncIterable<Chunk>, reader: QueueReader, check: ReloadCheck, file: DumpFile | undefined) {

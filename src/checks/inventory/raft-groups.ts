@@ -40,7 +40,7 @@ export async function groupsThatNeed(node: ToolNode): Promise<readonly RaftGroup
 
 const namesIn = (list: string): readonly string[] => list.split(',').filter(Boolean);
 
-/** Returns an Erlang program as one line, in which it can call `OtherGroups` and `GroupStates`. */
+/** Returns an Erlang program as one line, in which it can call the functions of other-groups.erl. */
 export const withOtherGroups = (program: string): string =>
   `${script('checks/inventory/scripts/other-groups.erl')}${program}`.replace(/\n\s*/g, ' ').trim();
 

@@ -137,7 +137,10 @@ export class Transfer {
     const counts = await countMoved(from, this.steps.selects);
     // A slow quorum queue answers 0, so a fetch checks that if HTTP disagrees.
     const isDoubtful = ({ queue, ready }: Count) =>
-      ready === 0 && queue.counts?.messages !== 0 && canFetch(queue) && !this.moved.has(queue.name);
+      ready === 0 &&
+      queue.counts?.messages !== withheldIn(queue.definition) &&
+      canFetch(queue) &&
+      !this.moved.has(queue.name);
     const filled = counts.filter((count) => count.ready || isDoubtful(count));
     attempt.stop.signal.throwIfAborted();
     await this.steps.beforeMoving(counts);

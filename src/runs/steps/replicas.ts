@@ -27,10 +27,13 @@ export function awaitQuorumSafe(context: NodeContext): Promise<void> {
   return context.wait(async () => describeCritical(await blockingQueues(context, context.member)));
 }
 
-/** Names another Raft group that needs the node. If all its replicas run, waiting cannot help, so this only warns. */
+/** Names another Raft group that needs the node. If its replica runs on every member, waiting cannot help, so this only warns. */
 async function describeGroups({ engine, member, warn }: NodeContext): Promise<true | Remaining> {
   const groups = await groupsThatNeed(member.node);
-  const blocking = isLifted(engine, 'unavailable-queues') ? [] : groups.filter(({ missing }) => missing.length > 0);
+  const mayReturn = (name: string) => engine.plan.members.includes(name);
+  const blocking = isLifted(engine, 'unavailable-queues')
+    ? []
+    : groups.filter(({ missing }) => missing.some(mayReturn));
   const [first] = blocking;
   if (first === undefined) {
     for (const { name } of groups) warn(`${groupTitle(name)} has no majority while this node is stopped`);

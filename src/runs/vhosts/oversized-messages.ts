@@ -74,7 +74,7 @@ export async function sampleBacklogs(
   queues: readonly Queue[],
   sleep = systemClock.sleep,
 ): Promise<readonly SampledBacklog[]> {
-  const filled = queues.filter(({ messages, exclusive }) => messages !== 0 && !exclusive);
+  const filled = queues.filter(({ messages, exclusive, type }) => messages !== 0 && !exclusive && type !== 'stream');
   if (filled.length === 0) return [];
   for (let seconds = 0; ; seconds++) {
     const rows = new Map((await listQueues(api, vhost, ['messages', 'message_bytes'])).map((row) => [row.name, row]));

@@ -17,11 +17,16 @@ OtherGroups = fun(Queues) ->
   [Group || ets:info(ra_state) =/= undefined, Row <- ets:tab2list(ra_state), Group <- [element(1, Row)], not maps:is_key(Group, Declared),
     not lists:member(Group, [rabbitmq_metadata, rabbit_stream_coordinator]), is_pid(whereis(Group)), not IsQueue(Group), is_pid(whereis(Group))]
 end,
+%% Asks one replica for its members. The Ra of RabbitMQ 3.8 can only pass the question on to the leader.
+MembersSeenBy = fun(Server, Timeout) ->
+  AnswersItself = lists:keymember(local_state_query, 1, ra_server_proc:module_info(exports)),
+  ra:members(case AnswersItself of true -> {local, Server}; false -> Server end, Timeout)
+end,
 %% Returns {Group, Members, Missing, Apart} for each. A replica that does not count this node is missing too. The nodes
 %% that are apart run a replica, but are no members.
 GroupStates = fun(Queues) ->
   [begin
-    Views = [{N, [M || {_, M} <- Servers]} || N <- [node() | nodes()], {ok, Servers, _} <- [catch ra:members({local, {Group, N}}, 2000)]],
+    Views = [{N, [M || {_, M} <- Servers]} || N <- [node() | nodes()], {ok, Servers, _} <- [catch MembersSeenBy({Group, N}, 2000)]],
     Members = lists:usort([node() | proplists:get_value(node(), Views, [])]),
     {Group, Members, Members -- [N || {N, View} <- Views, lists:member(node(), View)], [N || {N, _} <- Views] -- Members}
   end || Group <- OtherGroups(Queues)]

@@ -10,7 +10,7 @@ Servers =:= [] orelse begin
 end,
 %% A group of two cannot agree on a removal without the former member. But each has all that the two have agreed on.
 [try
-  {ok, Replicas, _} = ra:members({local, {Group, node()}}, 5000),
+  {ok, Replicas, _} = MembersSeenBy({Group, node()}, 5000),
   case {lists:member({Group, Gone}, Replicas), Replicas -- [{Group, Gone}]} of
     {false, _} -> ok;
     {true, [{Group, Last}]} when Last =:= node() -> ok = ra_server_proc:force_shrink_members_to_current_member({Group, Last});
