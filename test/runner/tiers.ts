@@ -78,6 +78,7 @@ export const sweepFiles = [
   'hosts/move-vhost/foresight.test.ts',
   'hosts/move-vhost-old.test.ts',
   'hosts/moved-messages.test.ts',
+  'hosts/mqtt-raft-group.test.ts',
   'hosts/newest-release/',
   'hosts/named-cluster.test.ts',
   'hosts/own-eval/',
