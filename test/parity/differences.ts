@@ -1,6 +1,6 @@
 import type { FeatureRange } from '../../src/versions/capabilities.js';
 import { importPlace } from './import-files.js';
-import { differsByJoinedLists } from './joined-lists.js';
+import { differsByJoinedCells, differsByJoinedLists } from './joined-lists.js';
 import { foreignFormatterRows } from './rows/shapes.js';
 
 /** Rows that differ on purpose, because the node tool is wrong or unsafe there. */
@@ -30,8 +30,9 @@ const all: FeatureRange = {};
 export const differences: readonly Difference[] = [
   {
     rows: [['list_users', '--formatter', 'pretty_table']],
+    explains: differsByJoinedCells,
     versions: all,
-    tool: 'tags joined without a separator; exit 70 and a stack trace if a name has characters outside Latin-1',
+    tool: 'tags joined without a separator, from 4.4 on also in csv; exit 70 and a stack trace if a name has characters outside Latin-1',
     ours: '│ u many tags │ [management, policymaker] │',
     oursCode: 0,
     reason: 'a valid name must not cause a crash, and lists must be readable',

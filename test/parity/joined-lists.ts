@@ -4,6 +4,10 @@ export function differsByJoinedLists(tool: string, ours: string): boolean {
   return tool !== ours && theirs !== undefined && isSameOrJoined(theirs, own);
 }
 
+/** True if two compared outputs are the same CSV, except that the tool has `"ab"` for our `"[a, b]"`. */
+export const differsByJoinedCells = (tool: string, ours: string): boolean =>
+  tool !== ours && tool === ours.replace(/,"\[(.*)\]"$/gm, (_, items: string) => `,"${items.replaceAll(', ', '')}"`);
+
 function isSameOrJoined(tool: unknown, ours: unknown): boolean {
   // The comparison may have sorted our list, so the order of the characters is unknown.
   if (typeof tool === 'string' && Array.isArray(ours)) return sorted(tool) === sorted(joined(ours));

@@ -34,8 +34,8 @@ Each cell shows how rabbitctl answered on that version, and how many rows passed
 | differs | rows listed in [differences.md](differences.md) |
 | empty | that version does not have the command |
 
-3.8.9, 3.10.8, 4.0.5 and 4.3.6 are Debian's packages. The other versions are builds from conda-forge, repacked in the layout of
-RabbitMQ's own packages.
+3.8.9, 3.10.8, 4.0.5 and 4.3.6 are Debian's packages. The other versions are repacked in the layout of RabbitMQ's own packages:
+those up to 4.2 from conda-forge's builds, and later ones from a generic-unix directory.
 `;
 
 const rowsOfCommand = (run: Recorded, name: string): readonly RecordedRow[] =>
