@@ -10,7 +10,7 @@ export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimit
   static override readonly section = 'virtual_hosts';
   static override summary = 'Removes all limits of a virtual host';
   static override description =
-    'This also opens a virtual host that `move-vhost` or `migrate-queues finish` has closed with max-connections 0. To undo this, use `set_vhost_limits`; `list_vhost_limits` shows the present values.';
+    'This also opens a virtual host that `move-vhost` or `migrate-queues finish` has closed with max-connections 0. To undo this, use `set_vhost_limits`; `list_vhost_limits` shows the present values. From RabbitMQ 4.3.8 and 4.4.1 on, HTTP needs the tag administrator.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'policymaker' };
   static override hasData = false;

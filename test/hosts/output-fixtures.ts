@@ -4,6 +4,7 @@ import type { Lab } from '../lab/lab.js';
 import { until } from '../lab/until.js';
 import { hasStreams, startPluginClients } from '../parity/plugin-clients.js';
 import { changePlugins, onFirstHost } from '../parity/plugins-of-host.js';
+import { takeLease } from '../parity/sole-connection.js';
 
 /** Values that a careless conversion changes: text that looks like other types, and lists that look like text. */
 export const queueArguments = {
@@ -46,6 +47,7 @@ export async function fillBroker(lab: Lab): Promise<() => Promise<void>> {
   await put('vhost-limits/%2F/max-queues', { value: 500 });
   if (has('3.8.10')) await put('user-limits/guest/max-channels', { value: 50 });
   await put('topic-permissions/%2F/guest', { exchange: 'amq.topic', write: '', read: '.*' });
+  if (has('4.4.0')) await lab.hosts[0]?.ctl('eval', takeLease);
   const { username, password } = lab;
   const connection = await connect({ hostname: lab.hosts[0]?.address ?? '', username, password });
   const channel = await connection.createConfirmChannel();

@@ -4,12 +4,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { compareVersions } from '../../src/versions/capabilities.js';
 import { run, table } from '../cli/world.js';
 import type { Lab } from '../lab/lab.js';
+import { chosenSuites } from '../lab/needed-labs.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { parseValid } from '../output/schemas.js';
 import { blankFirstHost } from '../parity/fixtures.js';
 import { onFirstHost } from '../parity/plugins-of-host.js';
-import { recorded } from '../parity/recorded.js';
+import { versionOf } from '../parity/suites.js';
 import { runsTier } from '../runner/tiers.js';
 import { commands } from '../surface/snapshot.js';
 import { writeConfig } from './config-file.js';
@@ -19,8 +20,8 @@ import { changing, mayBeEmpty, outputLines } from './output-lines.js';
 
 const sweeps = runsTier('all');
 
-for (const suite of sweeps ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie'])
-  withLab(suite, '--output', (lab) => describeOutput(lab, recorded(suite).version));
+for (const suite of chosenSuites() ?? (sweeps ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie']))
+  withLab(suite, '--output', (lab) => describeOutput(lab, versionOf(suite)));
 
 function describeOutput(lab: () => Lab, version: string): void {
   let operator: Operator;

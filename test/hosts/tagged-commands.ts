@@ -179,9 +179,10 @@ export const writes: Lines = {
   post_upgrade: {},
   'enable_feature_flag quorum_queue': {},
   'set_cluster_name NODE': {},
-  'declare_shovel w --source-queue w --source-uri amqp://guest@localhost --destination-exchange amq.fanout --destination-uri amqp://guest@localhost':
+  // Later versions let only administrators give a URI without a host.
+  'declare_shovel w --source-queue w --destination-exchange amq.fanout --source-uri amqp://localhost:1 --destination-uri amqp://localhost:1':
     { before: [gone('parameters/shovel/%2F/w')] },
-  'declare_upstream w --uri amqp://guest@localhost': { before: [gone('parameters/federation-upstream/%2F/w')] },
+  'declare_upstream w --uri amqp://localhost:1': { before: [gone('parameters/federation-upstream/%2F/w')] },
   'delete_shovel w': { before: [shovel], listed: 'shovels' },
   'restart_shovel w': {
     before: [shovel],

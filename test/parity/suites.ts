@@ -46,7 +46,7 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
     const [name = '', byHand] = text.split(':');
     const prefixes = byHand === undefined ? sharedLabs(name) : [byHand];
     const lab = findLab(prefixes[0] ?? '');
-    const known = givenSuites.includes(name) ? name : recorded(name).version;
+    const known = versionOf(name);
     const shared = chosen ? 3 : (lab?.hosts.length ?? 0);
     const own = ownHosts(name);
     if (lab === undefined)
@@ -66,6 +66,9 @@ export function paritySuites(allVersions: boolean): readonly Suite[] {
     return { name, reason: lacksHosts(name), version, shared, open };
   });
 }
+
+/** The RabbitMQ version that a suite is expected to have; empty if it is unknown. */
+export const versionOf = (suite: string): string => (givenSuites.includes(suite) ? suite : recorded(suite).version);
 
 /** If the user specified the labs, start no others. */
 const canStart = (): boolean => process.env.RABBITCTL_LABS === undefined && labUnavailable() === undefined;

@@ -3,7 +3,7 @@ import { recorded, recordings } from '../parity/recorded.js';
 import { inventory } from './inventory.js';
 import { commands } from './snapshot.js';
 
-const suites = { '3.8': 'bullseye', '3.10': 'bookworm', '4.0': 'trixie', '4.3': 'forky' };
+const suites = { '3.8': 'bullseye', '3.10': 'bookworm', '4.0': 'trixie', '4.3': 'forky', '4.4': '4.4.2' };
 
 it.each(Object.entries(suites))('each command that %s has was compared with the real tool there', (series, suite) => {
   const seen = new Set(Object.values(recorded(suite).rows).map(({ command }) => command));

@@ -109,6 +109,12 @@ export const nodeFactRows: readonly Row[] = [
 
 const root = segment('/');
 const transient = put(`queues/${root}/transient`, { durable: false });
+/** Later versions deny such a queue by default, so this skips their check. */
+const transientAnyway = ctl(
+  'eval',
+  `Name = rabbit_misc:r(<<"/">>, queue, <<"transient">>),
+   element(1, rabbit_queue_type:declare(amqqueue:new(Name, none, false, false, none, [], <<"/">>, #{}, rabbit_classic_queue), node())).`,
+);
 const policy = (name: string, priority: number) =>
   put(`policies/${root}/${name}`, { pattern: '^match', definition: { 'max-length': 5 }, priority, 'apply-to': 'all' });
 const matched: readonly Step[] = [
@@ -142,11 +148,16 @@ export const nodeFactChangeRows: readonly Row[] = [
       probes: [noMemoryAlarm],
     }),
   ),
-  ...[[], ['--formatter', 'json'], ['-s']].map(
-    (words): Row => ({
-      ...diagnostics('check_if_any_deprecated_features_are_used', ...words),
-      ...{ name: `deprecated features in use ${words.join(' ')}`, setup: [transient], since: '4.0.4', code: 69 },
-    }),
+  ...[[], ['--formatter', 'json'], ['-s']].flatMap((words) =>
+    [
+      { setup: [transient], since: '4.0.4', until: '4.3.7' },
+      { setup: [transientAnyway], since: '4.3.7' },
+    ].map(
+      (versions): Row => ({
+        ...diagnostics('check_if_any_deprecated_features_are_used', ...words),
+        ...{ name: `deprecated features in use ${words.join(' ')}`, ...versions, code: 69 },
+      }),
+    ),
   ),
   ...[[], ['-s'], ['--formatter', 'json']].map(
     (words): Row => ({

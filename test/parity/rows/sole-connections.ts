@@ -1,16 +1,13 @@
 import { ctl, type Row } from '../row.js';
+import { takeLease } from '../sole-connection.js';
 
 const status = (...words: string[]): Row => ({ argv: ['sole_connection_status', ...words], since: '4.4.0' });
 const forceDelete = (...words: string[]): Row => ({ argv: ['sole_connection_force_delete', ...words], since: '4.4.0' });
 const json = ['--formatter', 'json'];
-/** The node's init process never ends, so its lease stays. The first lease starts the Raft group. */
-const lease = ctl(
-  'eval',
-  'rabbit_sole_conn:acquire(refuse_connection, <<"/">>, <<"billing">>, <<"ops">>, whereis(init)).',
-);
-const leased = { setup: [lease], code: 0 };
+const leased = { setup: [ctl('eval', takeLease)], code: 0 };
 const isGone = { probes: [ctl('sole_connection_force_delete', 'billing')] };
-const indexes = { text: /\d+ */g };
+/** Each lease adds to the Raft log. */
+const indexes = { columns: ['Last Log Index', 'Last Written', 'Last Applied', 'Commit Index'], text: /\d+ */g };
 
 /** The first rows need a node on which no client has asked for a sole connection. */
 export const soleConnectionRows: readonly Row[] = [
