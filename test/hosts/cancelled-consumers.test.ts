@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type Channel, connect } from 'amqplib';
 import { expect, onTestFinished, test } from 'vitest';
+import { isDenied } from '../../src/versions/version-requirements.js';
 import { installMissing } from '../lab/debian-packages.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { rabbitVersionAt } from '../lab/management.js';
@@ -43,7 +44,10 @@ withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
     await awaitConsumer(name);
   }
 
-  test('a restart revives the one that reconnects, and pauses for the other until the advice is typed', async () => {
+  test('a restart revives the one that reconnects, and pauses for the other until the advice is typed', async ({
+    skip,
+  }) => {
+    skip(isDenied('transient_nonexcl_queues', lab().version), 'this version has no transient queues');
     await consumeAcross('pricing');
     await consumeAcross('deaf', false);
     const paused = await operator.run('restart-node', second.node, '--yes', '--state-timeout', 'watch-clients=10');

@@ -20,7 +20,9 @@ import { ensureAlone, outputOf } from './states.js';
 const vhost = 'refusals';
 
 for (const suite of ['bullseye', 'bookworm', 'trixie', 'forky'])
-  withLab(suite, 'a dry run and its import', (lab) => dryRunAndImport(lab, suite === 'trixie' || runsTier('all')));
+  withLab(suite, 'a dry run and its import', (lab) =>
+    dryRunAndImport(lab, suite === 'trixie' || runsTier('all') || 'RABBITCTL_SUITE' in process.env),
+  );
 
 function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
   let host: LabHost;

@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { isDenied } from '../../src/versions/version-requirements.js';
 import { commandLinesIn } from '../cli/example-words.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -67,7 +68,8 @@ withLab('trixie', 'health', (lab: () => Lab) => {
 
   test('reports each problem with its node and level', async () => {
     clients = await clientsOf(lab(), first);
-    await Promise.all([clients.longQueue(), clients.replicatedQueue(), clients.transientQueue()]);
+    const isDeprecated = !isDenied('transient_nonexcl_queues', lab().version);
+    await Promise.all([clients.longQueue(), clients.replicatedQueue(), isDeprecated && clients.transientQueue()]);
     await Promise.all([
       memoryAlarm(first),
       littleDisk(second),
@@ -81,7 +83,7 @@ withLab('trixie', 'health', (lab: () => Lab) => {
       `critical alarms ${first.node}`,
       `critical certificates ${first.node}`,
       `critical listeners ${second.node}`,
-      'warning deprecated-features',
+      ...(isDeprecated ? ['warning deprecated-features'] : []),
       'warning queue-length',
       'warning unacknowledged',
       `warning channel-churn ${first.node}`,

@@ -21,7 +21,7 @@ import { changing, mayBeEmpty, outputLines } from './output-lines.js';
 const sweeps = runsTier('all');
 
 for (const suite of chosenSuites() ?? (sweeps ? ['trixie', 'bookworm', 'bullseye', 'forky'] : ['trixie']))
-  withLab(suite, '--output', (lab) => describeOutput(lab, versionOf(suite)));
+  withLab(suite, '--output', (lab) => describeOutput(lab, versionOf(process.env.RABBITCTL_SUITE ?? suite)));
 
 function describeOutput(lab: () => Lab, version: string): void {
   let operator: Operator;

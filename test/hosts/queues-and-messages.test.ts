@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { isDenied } from '../../src/versions/version-requirements.js';
 import type { Lab } from '../lab/lab.js';
 import { withLab } from '../lab/with-lab.js';
 import { type AsAdministrator, asAdministrator } from './as-administrator.js';
@@ -48,6 +49,8 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     ['quorum', ['--arguments', '{"x-max-length":10}'], { durable: true, arguments: { 'x-max-length': 10 } }],
     ['stream', [], { durable: true, auto_delete: false }],
   ])('declares a %s queue idempotently', async (type, options, wanted) => {
+    if (options.includes('--no-durable') && isDenied('transient_nonexcl_queues', lab().version))
+      return refused(65, 'transient_nonexcl_queues', 'declare_queue', name, ...options);
     const argv = ['declare_queue', `${name} ${type}`, '--queue-type', type, ...options];
     await done(...argv);
     await done(...argv);

@@ -92,12 +92,13 @@ export const reads: Lines = {
   ...each('list_stream_consumers; list_stream_publishers', { tag: 'monitoring', overHttp: '4.0.0' }),
   'list_vhost_limits --global': { tag: 'monitoring' },
   // 3.8.9 lacks these HTTP health checks, so the commands read the node statistics, which need the monitoring tag.
-  ...each(
-    'alarms; await_startup; check_alarms; check_port_listener 5672; check_running; check_virtual_hosts; is_running',
-    {
-      tag: { '3.8.9': 'monitoring' },
-    },
-  ),
+  ...each('alarms; await_startup; check_alarms; check_port_listener 5672; check_running; is_running', {
+    tag: { '3.8.9': 'monitoring' },
+  }),
+  check_virtual_hosts: {
+    tag: (version) =>
+      version === '3.8.9' || !hasFeature(version, 'unfiltered_health_checks') ? 'monitoring' : undefined,
+  },
   check_local_alarms: { tag: { '3.8.9': 'monitoring' }, overHttpUntil: '4.3.0' },
   'list_user_limits --global': { tag: { '3.10.8': 'management', '4.0.5': 'management' } },
   list_global_parameters: administratorWith('mqtt_parameters_only_for_administrators'),

@@ -6,6 +6,8 @@ import type {} from './shared-labs.js';
 import { type TakenLab, takeLab } from './take-lab.js';
 
 const { prefixes } = inject('sharedLabs');
+/** The first usual suite of each group of tests. */
+const overridden = new Map<string, string>();
 
 /**
  * Describes tests that get exclusive use of a suite's shared lab. Skips them if the suite has no lab.
@@ -14,6 +16,9 @@ const { prefixes } = inject('sharedLabs');
  */
 export function withLab(usual: string, name: string, tests: (lab: () => Lab) => void): void {
   const suite = process.env.RABBITCTL_SUITE ?? usual;
+  // With RABBITCTL_SUITE, a loop over suites would repeat the same tests.
+  if (suite !== usual && (overridden.get(name) ?? usual) !== usual) return;
+  if (suite !== usual) overridden.set(name, usual);
   const labs = sharedLabs(suite);
   const title = `${name} (${suite})${labs.length > 0 ? '' : `: skipped, this machine ${lacksHosts(suite)}`}`;
   describe.skipIf(labs.length === 0)(title, () => {
