@@ -16,6 +16,8 @@ import {
   recordedAnswer,
   recordedRow,
   recordedSide,
+  recordedVersions,
+  recordings,
 } from './recorded.js';
 import type { Row } from './row.js';
 import { nameOf } from './row-name.js';
@@ -217,7 +219,7 @@ class SuiteRun {
     // Without a login the lab has other users than in the recording, and the node tool gives most answers.
     const own = this.#options.way === 'links' ? this.#known[this.#keys.get(row) ?? '']?.ours : undefined;
     if (own !== undefined && opened !== undefined && outcome.ours.printed !== outcome.tool.printed)
-      expect(recordedSide(row, opened.lab, outcome.ours)).toBe(own);
+      expect(recordedSide(row, opened.lab, outcome.ours)).toBeOneOf(this.#reviewed(row, opened.lab));
   }
 
   async check(row: Row): Promise<Shown> {
@@ -229,10 +231,16 @@ class SuiteRun {
     const now = recordedRow(row, opened.lab, outcome, shown);
     if (!isRecording && now.ours !== undefined) {
       const advice = `this row differs from the tool on purpose. If this is right, set RABBITCTL_PARITY_RECORD=1:\n${outcome.ours.printed}`;
-      expect(now.ours, advice).toBe(this.#known[key]?.ours);
+      expect(now.ours, advice).toBeOneOf(this.#reviewed(row, opened.lab));
     }
     this.#passed[key] = now;
     return shown;
+  }
+
+  /** Our recorded output. A patch without a recording may have a backport, so that of any version will do there. */
+  #reviewed(row: Row, { version }: Lab): (string | undefined)[] {
+    const sources = recordedVersions().includes(version) ? [this.#known] : recordings().map(({ rows }) => rows);
+    return sources.map((rows) => rows[this.#keys.get(row) ?? '']?.ours);
   }
 
   async end(): Promise<void> {

@@ -53,16 +53,9 @@ const server = (action: string): Step =>
 /** Health checks on an unhealthy node. */
 export const failingCheckRows: readonly Row[] = [
   ...both(check('check_port_connectivity'), { ...listener('amqp', '[]', 1) }),
-  // From 4.3.7 on, HTTP does not name the files.
-  ...both(check('check_certificate_expiration'), {
-    ...expiring,
-    setup: [certificate, ...expiring.setup],
-    since: '4.3.7',
-    asksTool: true,
-  }),
   ...overHttpSince('3.8.10', [
     ...both(check('check_certificate_expiration'), { ...expiring, setup: [certificate, ...expiring.setup] }).map(
-      (row) => ({ ...row, ownReport: !row.argv.includes('json'), until: '4.3.7' }),
+      (row) => ({ ...row, ownReport: !row.argv.includes('json') }),
     ),
     { ...check('check_certificate_expiration', '--within', '2', '--unit', 'days'), ...expiring, code: 0 },
   ]),
