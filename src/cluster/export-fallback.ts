@@ -1,6 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { completeExport } from '../api/complete-export.js';
 import { type Fields, rewriteList } from '../api/definitions.js';
+import { isConnectionLost } from '../api/errors.js';
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
 import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
@@ -54,16 +55,21 @@ async function* streamExport(
   { nodes, warn }: ExportFallback,
   options: RequestOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
+  let mayBreakOff = false;
   try {
-    const { rabbitmq_version: version, enable_queue_totals: hasTotals } = await readExporter(api, options);
-    const mayLackQueues = hasTotals || version === undefined;
-    const chunks = mayLackQueues ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
+    const exporter = await readExporter(api, options);
+    const { rabbitmq_version: version, enable_queue_totals: hasTotals, cluster_name: name = '' } = exporter;
+    // With such a name, 4.4 answers 200 and then closes the connection.
+    mayBreakOff = !isAscii(name);
+    const isReadWhole = hasTotals || version === undefined || mayBreakOff;
+    const chunks = isReadWhole ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
     yield* version !== undefined && hasFeature(version, 'internal_exchanges_in_export')
       ? chunks
       : withInternalExchanges(api, chunks, warn, options);
   } catch (error) {
-    // Both errors come before any chunk is yielded.
-    if (!(error instanceof QueueUnlisted || isServerError(error))) throw error;
+    // These errors come before any chunk is yielded.
+    if (!(error instanceof QueueUnlisted || isServerError(error) || (mayBreakOff && isConnectionLost(error))))
+      throw error;
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
     warn(toolNotice('rabbitmqctl', explained.message));
@@ -73,7 +79,7 @@ async function* streamExport(
 
 /** Empty if the server does not answer this request: the export itself may still work. */
 async function readExporter(api: ManagementApi, options: RequestOptions): Promise<Overview> {
-  const query = { disable_stats: true, columns: 'rabbitmq_version,enable_queue_totals' };
+  const query = { disable_stats: true, columns: 'rabbitmq_version,enable_queue_totals,cluster_name' };
   try {
     return asRecord(await api.request('GET', path`overview`, { ...options, query }));
   } catch (error) {
@@ -110,13 +116,15 @@ async function* withInternalExchanges(
 const isDeclaredInternal = ({ internal, name, type }: Fields): boolean =>
   internal === true && !String(name).startsWith('amq.') && type !== 'x-federation-upstream';
 
+const isAscii = (name: string): boolean => /^[\x20-\x7e]*$/.test(name);
+
 /** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
 async function explainFailedExport(api: ManagementApi, error: Unavailable): Promise<Unavailable> {
   const name = await api.request('GET', path`cluster-name`).then(
     (answer) => String(asRecord(answer).name ?? ''),
     () => '',
   );
-  if (/^[\x20-\x7e]*$/.test(name)) return error;
+  if (isAscii(name)) return error;
   return new Unavailable(`RabbitMQ's HTTP API cannot export definitions while the cluster is named "${name}"`, {
     reached: true,
     hint: `It fails for any non-ASCII name. Remove --api-only to use the node tool, or rename the cluster: ${commandToType('set_cluster_name', ['NAME'])}`,

@@ -1,5 +1,6 @@
 import { json } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
+import { ApiUnavailable } from '../../src/api/errors.js';
 import { path } from '../../src/api/management-api.js';
 import { withExportFallback } from '../../src/cluster/export-fallback.js';
 import { fakeApi } from '../commands/fakes.js';
@@ -14,4 +15,18 @@ test('an export without queues is completed when the overview does not tell whet
   });
   const api = withExportFallback(server, { nodes: undefined, warn: expect.unreachable });
   expect(await json(api.stream('GET', path`definitions`))).toEqual({ queues, bindings: [] });
+});
+
+test.each([
+  ['Köln', 'while the cluster is named "Köln"'],
+  ['prod', 'truncated'],
+])('an export of the cluster %s that breaks off is explained', async (name, message) => {
+  const server = fakeApi({
+    'GET overview': { rabbitmq_version: '4.4.2', cluster_name: name },
+    'GET cluster-name': { name },
+    'GET definitions': ['{', new ApiUnavailable('cut', 'truncated', { reached: true })],
+    'GET exchanges': [],
+  });
+  const api = withExportFallback(server, { nodes: undefined, warn: expect.unreachable });
+  await expect(json(api.stream('GET', path`definitions`))).rejects.toThrow(message);
 });
