@@ -222,12 +222,13 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       }),
     );
     const { username } = lab();
-    const user = (await ask('GET', `users/${username}`)) as { readonly password_hash: string };
+    const { users } = (await ask('GET', 'definitions')) as { users: { name: string; password_hash: string }[] };
+    const user = users.find(({ name }) => name === username);
     const [changed, file] = ['changed-since-the-backup', join(place, 'password')];
     writeFileSync(file, changed, { mode: 0o600 });
     await ask('PUT', `users/${username}`, { password: changed, tags: 'administrator' });
     const refused = await run('restore', backup(), '--definitions', '--yes', '--password-file', file);
-    const asBefore = { password_hash: user.password_hash, tags: 'administrator' };
+    const asBefore = { password_hash: user?.password_hash, tags: 'administrator' };
     await asAdministrator({ ...lab(), password: changed }, one)('PUT', `users/${username}`, asBefore);
     expect(refused.code).toBe(69);
     expect(refused.events).toContainEqual(

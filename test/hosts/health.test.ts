@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import { isDenied } from '../../src/versions/version-requirements.js';
 import { commandLinesIn } from '../cli/example-words.js';
 import type { Lab } from '../lab/lab.js';
@@ -29,9 +30,13 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     await Promise.all([first, second].map((host) => host.run(['rm', '-f', '/usr/local/bin/date'])));
   });
 
+  /** Khepri on two nodes needs both for its majority, and `health` says so. */
+  const hasKhepri = () => hasFeature(lab().version, 'khepri_only');
+
   test('finds nothing in a healthy cluster', async () => {
     await until('the first statistics of both nodes', async () => (await health()).notChecked.length === 0);
     const { code, level, findings, notChecked, passed } = await health('--disk', '1');
+    if (hasKhepri()) return expect(findings).toMatchObject(Array(2).fill({ names: ['rabbitmq_metadata'] }));
     expect(findings).toEqual([]);
     expect({ code, level, notChecked, passed }).toMatchObject({ code: 0, level: 'ok', notChecked: [] });
     // The messages of an earlier test file may still cause a note, which is no passed check.
@@ -59,8 +64,10 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     await obey('quorum', 'grow');
     await operator.run('drain', '-n', second.node);
     await obey('maintenance', 'revive');
-    await second.stopBroker();
-    await obey('running', 'start-node');
+    if (!hasKhepri()) {
+      await second.stopBroker();
+      await obey('running', 'start-node');
+    }
     const { findings } = await health('--skip', 'clock,certificates,quorum,disk');
     expect(findings).toEqual([]);
     expect(await operator.run('delete_queue', 'alone')).toMatchObject({ code: 0 });
@@ -113,7 +120,8 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     });
   });
 
-  test('reports a partition on both sides, and still reports it after the network recovers', async () => {
+  test('reports a partition on both sides, and still reports it after the network recovers', async ({ skip }) => {
+    skip(hasKhepri(), 'only Mnesia stays partitioned');
     await second.partitionFrom([first]);
     // Without this, the nodes notice the partition only after net_ticktime, and each reconnection attempt takes 7 s.
     const part = 'application:set_env(kernel, net_setuptime, 1), erlang:disconnect_node(hd(nodes())).';
@@ -137,7 +145,11 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     );
     expect({ code, found: summarize(findings) }).toEqual({
       code: 2,
-      found: ['critical leaders', `critical running ${second.node}`],
+      found: [
+        'critical leaders',
+        ...(hasKhepri() ? [`critical metadata-store ${first.node}`] : []),
+        `critical running ${second.node}`,
+      ],
     });
     expect(findings.find(({ check }) => check === 'leaders')?.message).toContain('replicated');
     await first.stopBroker();

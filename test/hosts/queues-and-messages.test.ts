@@ -193,7 +193,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
       '--payload',
       'ü\n',
       '--properties',
-      '{"content_type":"text/plain","priority":3}',
+      '{"content_type":"text/plain","priority":5}',
       '--headers',
       '{"a":1,"b":{"c":[true,"ü"]}}',
     );
@@ -209,7 +209,7 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
     ]);
     expect(got[0]).toMatchObject({
       ...{ payload: 'ü\n', routing_key: 'm/ü', exchange: '', redelivered: false, message_count: 2 },
-      properties: { content_type: 'text/plain', priority: 3, headers: { a: 1, b: { c: [true, 'ü'] } } },
+      properties: { content_type: 'text/plain', priority: 5, headers: { a: 1, b: { c: [true, 'ü'] } } },
     });
     for (const { payload } of got.slice(1)) expect(Buffer.from(String(payload), 'base64').equals(bytes)).toBe(true);
     expect(await json('get_messages', 'm/ü')).toEqual([]);

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { beforeAll, expect, test } from 'vitest';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import { run, World } from '../cli/world.js';
 import { programArgv } from '../helpers/program.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -110,7 +111,8 @@ withLab('trixie', 'options for scripts', (lab) => {
     const [added, status, health] = await Promise.all(worlds.map(({ ran }) => ran));
     expect(added).toMatchObject({ code: 0, stdout: 'Adding vhost "late" ...\n' });
     expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining(`status of node ${first.node}`) });
-    expect(status?.stderr).toContain(`The status is incomplete: ${second.node}`);
+    if (!hasFeature(lab().version, 'erlang_release_of_members'))
+      expect(status?.stderr).toContain(`The status is incomplete: ${second.node}`);
     expect(health?.stdout).toMatch(
       new RegExp(`not checked.*reach, [^\n]*${second.node}: it cannot be asked from here`, 's'),
     );
