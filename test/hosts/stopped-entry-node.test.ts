@@ -11,9 +11,9 @@ import { expectDone, pausedIn, runAndAct } from '../upgrade-hosts/run-with-fault
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
 import { ensureAlone, ensureCluster, members, outputOf, runningMembers } from './states.js';
 
-const custom = [
+const custom = (version: string) => [
   ...['--stop-command', 'sudo systemctl stop rabbitmq-server'],
-  ...['--start-command', 'sudo systemctl start rabbitmq-server', '--version-command', 'echo 4.0.5'],
+  ...['--start-command', 'sudo systemctl start rabbitmq-server', '--version-command', `echo ${version}`],
 ];
 const confirmed = ['--allow-unavailable-queues', '--yes'];
 
@@ -42,7 +42,7 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
     // Only its command line makes this process look like a broker.
     await onEntry('systemd-run --collect --unit=unrelated sh -c "sleep 900; :" beam.smp -s rabbit boot');
     onTestFinished(async () => void (await onEntry('systemctl stop unrelated')));
-    await killWhileDown([...restart('-n', entry.node), ...custom]);
+    await killWhileDown([...restart('-n', entry.node), ...custom(lab().version)]);
     expect(JSON.parse((await run('rolling-restart', 'status')).stdout)).toMatchObject({ claim: 'ours' });
     expect((await run('stop-node', peer.node, '--yes')).stderr).toContain('has locked this cluster');
     expectDone(await run('rolling-restart', 'resume'));
@@ -68,7 +68,7 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
     const byUrl = () => ['-C', 'lab', '--tunnel', '--url', `http://${entry.address}:15672`];
 
     test('finishes with one URL and custom commands', async () => {
-      expectDone(await operator.run(...restart(...byUrl()), ...custom));
+      expectDone(await operator.run(...restart(...byUrl()), ...custom(lab().version)));
     });
 
     test('is aborted with one URL and without the journal', async () => {
