@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import { run, tryRun } from '../lab/child-process.js';
 import { installMissing } from '../lab/debian-packages.js';
 import type { LabHost } from '../lab/lab-host.js';
@@ -35,6 +36,8 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the README', () => {
       const lines = readmeLines().map((line) =>
         line
           .replace(/\bmq1\b/g, first.name)
+          // Khepri on two nodes needs both, which is a warning.
+          .replace(/^rabbitctl health/, hasFeature(lab().version, 'khepri_only') ? '$& --skip quorum' : '$&')
           // There is no terminal to ask on.
           .replace('--username ops', `--username ${username} --password-stdin`),
       );

@@ -109,9 +109,11 @@ withLab('trixie', 'commands that could lose messages or show secrets', (lab) => 
       expect(stdout + stderr).not.toContain('HUSH');
     }
     const log = (...more: string[]) => bench.operator.run('-n', bench.host.node, 'log_tail', '-N', '400', ...more);
-    const text = await until('the log', async () => /.*URI is not valid.*/s.exec((await log()).stdout)?.[0]);
+    // Later releases cut the reason short in their log.
+    const refusal = /.*(URI is not valid|Validation failed.*"\.\.\.>>).*/s;
+    const text = await until('the log', async () => refusal.exec((await log()).stdout)?.[0]);
     expect(text.match(/.*HUSH.*/g)).toBeNull();
     const { stdout } = await log('-o', 'json');
-    expect([stdout.includes('URI is not valid'), stdout.match(/.*HUSH.*/g)]).toEqual([true, null]);
+    expect([refusal.test(stdout), stdout.match(/.*HUSH.*/g)]).toEqual([true, null]);
   });
 });

@@ -32,7 +32,7 @@ withLab('bookworm', 'on-node', (lab: () => Lab) => {
       '--no-such-option',
     );
     expect(wrong.code).toBe(64);
-    const failed = await operator.run('-n', first.node, 'on-node', '--', 'rabbitmqctl', 'delete_user', 'nobody');
+    const failed = await operator.run('-n', first.node, 'on-node', '--', 'rabbitmqctl', 'set_user_tags', 'nobody');
     expect(failed).toMatchObject({ code: 67, stderr: expect.stringContaining('nobody') });
   });
 

@@ -119,7 +119,7 @@ withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {
       operator.start('on-node', '-n', host.node, '--', 'rabbitmqctl', 'eval', 'timer:sleep(60000).'),
     );
     await untilRunning(host, 'timer:sleep');
-    await host.run(['pkill', '-KILL', '-u', 'ops', '-x', 'sshd']);
+    await host.run(['pkill', '-KILL', '-u', 'ops', '-x', 'sshd(-session)?']);
     const { code, stderr } = await command.ended;
     expect({ code, stderr }).toEqual({ code: 69, stderr: expect.stringMatching(/lost|closed/) });
     expect(stderr).toContain(host.address);

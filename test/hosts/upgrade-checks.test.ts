@@ -1,5 +1,6 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../runner/tiers.js';
@@ -28,7 +29,8 @@ withLab('trixie', 'upgrade checks', (lab) => {
     await host.startBroker();
   });
 
-  test('a plan without packages finds settings, files, features and clients', async ({ onTestFinished }) => {
+  test('a plan without packages finds settings, files, features and clients', async ({ onTestFinished, skip }) => {
+    skip(hasFeature(lab().version, 'khepri_only'), 'this is about the upgrade to 4.3');
     const { username, password } = lab();
     await toolSays(host, 'add_vhost', vhost);
     onTestFinished(async () => void (await toolSays(host, 'delete_vhost', vhost)));

@@ -57,7 +57,7 @@ describe.skipIf(repackUnavailable(newestSuite))('the newest release of RABBITCTL
       await done('set_policy', 'short', '^short[.]', '{"max-length":10}');
       expect(await toolSays(lab().hosts[2] as LabHost, 'list_policies')).toContain('\tshort\t');
       const backup = join(upgrader.home, 'backup');
-      expectDone(await upgrader.run('backup', backup));
+      await done('backup', backup);
       expect(readdirSync(backup)).toContain('definitions.json');
     });
 
