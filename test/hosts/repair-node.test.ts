@@ -1,4 +1,5 @@
 import { afterAll, test } from 'vitest';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import { withLab } from '../lab/with-lab.js';
 import { incidentScene } from './advice/incident-scene.js';
 import { lastingPartition } from './advice/incidents.js';
@@ -8,5 +9,8 @@ withLab('trixie', 'repair-node', (lab) => {
   afterAll(() => lab().reset());
   const scene = incidentScene(lab);
 
-  test('ends a partition that lasts, and keeps a copy of what the node loses', () => lastingPartition(scene, false));
+  test('ends a partition that lasts, and keeps a copy of what the node loses', ({ skip }) => {
+    skip(hasFeature(lab().version, 'khepri_only'), 'only Mnesia stays partitioned');
+    return lastingPartition(scene, false);
+  });
 });

@@ -110,7 +110,11 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
       const [stops, mayStart] = [join(operator.home, 'stops'), join(operator.home, 'may-start')];
       const local = [
         ...['--commands-on', 'local', '--stop-command', `sh -c 'echo >>${stops}; ${ssh} stop rabbitmq-server'`],
-        ...['--start-command', `sh -c 'test -e ${mayStart} && ${ssh} start rabbitmq-server'`, ...custom.slice(-2)],
+        ...[
+          '--start-command',
+          `sh -c 'test -e ${mayStart} && ${ssh} start rabbitmq-server'`,
+          ...custom(lab().version).slice(-2),
+        ],
       ];
       pausedIn(await run(...restart(), ...local), 'start');
       expect(readFileSync(stops, 'utf8')).toBe('\n\n');
