@@ -1,3 +1,4 @@
+import { setTimeout as wait } from 'node:timers/promises';
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import type { Clock } from '../../async/clock.js';
@@ -49,6 +50,9 @@ export class RunLock {
   #stopBeating: () => void = () => {};
   /** Heartbeats and announcements must not overtake each other. */
   #writing: Promise<void> = Promise.resolve();
+  /** The writes that have not ended. Without a majority, Khepri takes 30 s to refuse each. */
+  #openWrites = 0;
+  #hasLastWriteFailed = false;
 
   constructor(
     members: readonly LockMember[],
@@ -100,10 +104,9 @@ export class RunLock {
     const storedPlan: PlanParameter = { ...rest, version: storedVersion, run: this.#record.run };
     const parameter = beside ? besidePlanParameter : this.#parameters.plan;
     await this.#ask((api) => putRecord(api, parameter, storedPlan, { run: storedPlan.run }));
-    this.#stopBeating = this.#clock.every(
-      heartbeatIntervalMs,
-      () => void this.#write({}).catch((error) => this.#missed(error)),
-    );
+    this.#stopBeating = this.#clock.every(heartbeatIntervalMs, () => {
+      if (this.#openWrites === 0) this.#write({}).catch((error) => this.#missed(error));
+    });
   }
 
   /**
@@ -114,8 +117,12 @@ export class RunLock {
     const { node: _, state: __, ...rest } = this.#record;
     this.#record = { ...rest, state, ...(node !== undefined && { node }) };
     try {
-      await this.#write({});
-      return undefined;
+      const written = this.#write({}).then(() => undefined);
+      if (!this.#hasLastWriteFailed) return await written;
+      // This step may be what gives the cluster its majority back, so it waits only for the check of the owner.
+      if ((await Promise.race([written, wait(2000, 'late', { ref: false })])) === undefined) return undefined;
+      await this.check();
+      return 'the cluster does not accept writes';
     } catch (error) {
       if (!(error instanceof CliError) || error instanceof Locked) throw error;
       return error.message;
@@ -175,7 +182,12 @@ export class RunLock {
       await putGlobalParameter(api, this.#parameters.lock, record);
     };
     const written = this.#writing.then(() => this.#ask(put));
-    this.#writing = written.catch(() => undefined);
+    const ended = (hasFailed: boolean) => () => {
+      this.#openWrites--;
+      this.#hasLastWriteFailed = hasFailed;
+    };
+    this.#openWrites++;
+    this.#writing = written.then(ended(false), ended(true));
     return written;
   }
 

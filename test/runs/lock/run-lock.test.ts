@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import type { ManagementApi } from '../../../src/api/management-api.js';
 import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/runs/lock-record.js';
+import type { Member } from '../../../src/cluster/runs/member.js';
 import { Locked, Unavailable } from '../../../src/errors.js';
 import { RunLock } from '../../../src/runs/lock/run-lock.js';
 import type { Plan } from '../../../src/runs/records/plan.js';
@@ -141,4 +143,37 @@ it.each([
 it('a borrowed lock still keeps start-node from the node that its lender has stopped', () => {
   const held = { kind: 'repair-node', node: 'b', beside: { kind: 'upgrade', node: 'a', state: 'install' } } as const;
   expect(['a', 'c'].map((name) => mayStartDuringRun(held, name))).toEqual([false, true]);
+});
+
+it('does not hold up the steps with writes that hang for lack of a majority', async () => {
+  const store = new Map<string, unknown>();
+  const [{ node }] = membersWith(store, names) as [Member];
+  const hanging: PromiseWithResolvers<void>[] = [];
+  let hasMajority = true;
+  const request: ManagementApi['request'] = async (method, ...rest) => {
+    if (method === 'PUT' && !hasMajority) await hanging[hanging.push(Promise.withResolvers()) - 1]?.promise;
+    return node.api.request(method, ...rest);
+  };
+  const { clock, beats } = handClock();
+  const lock = new RunLock(
+    [{ name: 'rabbit@mq1', node: { api: { ...node.api, request } } }],
+    { ...record, members: ['rabbit@mq1'] },
+    clock,
+  );
+  await lock.take(plan);
+  hasMajority = false;
+  const beat = async () => {
+    for (const one of beats) one();
+    await quiet();
+  };
+  for (let times = 0; times < 3; times++) await beat();
+  hanging[0]?.reject(new Unavailable('timeout'));
+  await quiet();
+  expect(hanging).toHaveLength(1);
+
+  expect(await lock.announce('rabbit@mq2', 'start')).toBe('the cluster does not accept writes');
+  hasMajority = true;
+  hanging[1]?.resolve();
+  expect(await lock.announce('rabbit@mq2', 'await-boot')).toBeUndefined();
+  expect(shown(store)).toMatchObject({ state: 'await-boot' });
 });
