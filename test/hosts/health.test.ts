@@ -109,7 +109,9 @@ withLab('trixie', 'health', (lab: () => Lab) => {
     expect(report.code).toBe(2);
     expect(report.findings.every(({ advice }) => advice.length > 10)).toBe(true);
     const message = (check: string) => report.findings.find((one) => one.check === check)?.message;
-    expect(message('quorum')).toContain('too few replicas to stay available without this node: replicated');
+    expect(message('quorum')).toMatch(
+      /too few replicas to stay available without this node: (rabbitmq_metadata, )?replicated/,
+    );
     expect(message('queue-length')).toContain('long (3)');
     expect(message('clock')).toMatch(/(59|60)(\.\d)? s ahead/);
     expect(message('certificates')).toContain('in 3 days');
