@@ -46,7 +46,7 @@ it('queue writes run with the permissions of the HTTP user: an administrator fal
 });
 
 it('a queue write that only HTTP can do names the missing permission', async () => {
-  const answers = { ...administrator, 'POST queues/v/q/get': refused };
+  const answers = { ...administrator, 'POST queues/v/q/get': refused, 'GET policies/v': [] };
   const given = { args: { queue: 'q' }, flags: { vhost: 'v', count: 1 } };
   const { error } = await runCommand(getMessages, { ...given, answers });
   expect(error).toBeInstanceOf(NotPermitted);

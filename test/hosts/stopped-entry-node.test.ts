@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { systemdLauncher } from '../../src/ssh/launcher.js';
 import { openHost } from '../../src/ssh/ssh-host.js';
+import { hasFeature } from '../../src/versions/capabilities.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../runner/tiers.js';
 import { expectDone, pausedIn, runAndAct } from '../upgrade-hosts/run-with-fault.js';
 import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { ensureAlone, ensureCluster, members, outputOf, runningMembers } from './states.js';
+import { ensureAlone, members, outputOf, runningMembers } from './states.js';
 
 const custom = (version: string) => [
   ...['--stop-command', 'sudo systemctl stop rabbitmq-server'],
@@ -24,6 +25,9 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
   const run = (...argv: string[]) => operator.run('-n', entry.node, ...argv);
   const restart = (...route: string[]) => [...route, 'rolling-restart', '--nodes', entry.node, ...confirmed];
 
+  /** Khepri stores the lock only with a majority. */
+  const size = () => (hasFeature(lab().version, 'khepri_only') ? 3 : 2);
+
   async function killWhileDown(argv: readonly string[], state = 'prove-down') {
     await runAndAct(operator, argv, { event: 'state', state }, async (child) => child.kill('SIGKILL'));
   }
@@ -32,7 +36,7 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
     [entry, peer] = lab().hosts as [LabHost, LabHost];
     // Other files leave states that block a restart.
     await lab().reset();
-    await ensureCluster(entry, peer);
+    await lab().formCluster(size());
     operator = new UpgradeOperator(lab());
     await operator.awaitUnblocked('restart-node', 'plan', entry.node, '--allow-unavailable-queues');
   });
@@ -46,7 +50,7 @@ withLab('trixie', 'a run that stops the node through which it reaches the cluste
     expect(JSON.parse((await run('rolling-restart', 'status')).stdout)).toMatchObject({ claim: 'ours' });
     expect((await run('stop-node', peer.node, '--yes')).stderr).toContain('has locked this cluster');
     expectDone(await run('rolling-restart', 'resume'));
-    expect(await runningMembers(peer)).toHaveLength(2);
+    expect(await runningMembers(peer)).toHaveLength(size());
   });
 
   test('leaves alone an epmd that a job started, and frees the name of the job', async () => {
