@@ -2,6 +2,7 @@ import type { Config } from '@oclif/core';
 import type { Cluster, NodeVersion } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import type { PassThroughResult, Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import type { Context, NodeToolOptions } from './context.js';
 import type { Argument, Flag } from './flags/input.js';
 import type { Section } from './help/topics.js';
@@ -139,6 +140,8 @@ export interface CommandInstance {
   validate(): void;
   banner?(): Banner | Promise<Banner>;
   fallback(): Result;
+  sideEffects?(httpError?: unknown): Promise<readonly Loss[]>;
+  namedLosses?(httpError?: unknown): Promise<readonly Loss[]>;
   version(): Promise<NodeVersion>;
   nodeTool(options?: NodeToolOptions): PassThroughResult;
   /** oclif's name for the whole life cycle. Resolves to the exit code. */

@@ -3,6 +3,7 @@ import type { Config } from '../config/config-file.js';
 import type { Settings } from '../config/settings.js';
 import type { StreamColours } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import type { GlobalFlags } from './flags/global.js';
 import type { FullScreen, FullScreenEvents } from './full-screen.js';
 import type { Screen } from './process.js';
@@ -52,6 +53,8 @@ export interface Context<Args, Flags> {
   readonly hidesNotes: boolean;
   /** Asks a yes/no question; `--yes` answers yes. Without a terminal, throws a UsageError saying that nothing was changed. */
   confirm(question: string): Promise<boolean>;
+  /** The gate of `sideEffects`, for a command that learns them inside `run`. Call it before the first write, also in a dry run. */
+  acceptSideEffects(find: () => Promise<readonly Loss[]>): Promise<void>;
   /** Reads a line as it is typed, and a secret without echo. Undefined without a terminal. */
   readonly ask: ((prompt: string, isSecret?: boolean) => Promise<string>) | undefined;
   /** The line of --password-stdin, for a command that runs without settings. */

@@ -63,7 +63,7 @@ export function createContext(
       return code;
     },
   });
-  return {
+  const context: Context<object, object> = {
     args: input.args,
     flags: input.flags,
     settings,
@@ -103,6 +103,7 @@ export function createContext(
     hidesNotes: terminal.hidesNotes,
     confirm: async (question) =>
       input.flags.yes || terminal.confirm(namingCluster(question, settings, input.defaultVhost)),
+    acceptSideEffects: async (find) => (await import('./loss-gate.js')).acceptSideEffects(invocation, context, find),
     ask: terminal.interactive ? (prompt, isSecret) => terminal.readLine(prompt, !isSecret) : undefined,
     firstLine: () => terminal.nextLine(),
     stdin: () => {
@@ -115,6 +116,7 @@ export function createContext(
       return shared.secret;
     },
   };
+  return context;
 }
 
 /** Puts the cluster and its default virtual host above the last line of a question, where a long list cannot push it off the screen. */

@@ -2,7 +2,7 @@ import { mapBatches } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
 import { toolNotice } from '../cluster/tool-notice.js';
-import { CliError, TimedOut, Unavailable } from '../errors.js';
+import { CliError, NotOverHttp, TimedOut, Unavailable } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
@@ -103,7 +103,9 @@ export class Run {
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
+    const httpError = await this.#passLossGate(instance);
     try {
+      if (httpError !== undefined) throw httpError;
       return await this.#print(await this.#result(instance), instance);
     } catch (error) {
       const reason = this.#fallbackReason(error);
@@ -118,15 +120,29 @@ export class Run {
     }
   }
 
-  /** --dry-run: prints only the banner and a note. If the command defines no banner, the node tool prints its own. */
+  /** Returns the error if HTTP did not answer, so that the command does not wait for it a second time. */
+  async #passLossGate(instance: CommandInstance): Promise<unknown> {
+    if (!reportsLosses(instance)) return undefined;
+    const { passLossGate } = await import('./loss-gate.js');
+    return passLossGate(this.#invocation, instance).catch(async (error: unknown) => {
+      if (this.#fallbackReason(error) === undefined) throw error;
+      await passLossGate(this.#invocation, instance, error);
+      return error instanceof NotOverHttp ? undefined : error;
+    });
+  }
+
+  /** --dry-run: prints only the losses, the banner and a note. If the command defines no banner, the node tool prints its own. */
   async #dryRun(): Promise<number> {
     const { command, input, cluster, plan, terminal } = this.#invocation;
+    const target = async () => (command.target === 'node' ? cluster.target() : undefined);
+    if (reportsLosses(this.#instance(undefined)) && !onManyNodes(command, input.flags))
+      await this.#passLossGate(this.#instance(await target()));
     if (onManyNodes(command, input.flags) || command.tool === undefined || input.flags.output !== undefined) {
       const { dryRunNote } = await import('./dry-run.js');
       terminal.note(dryRunNote(this.#invocation, this.#instance(undefined).argv));
       return 0;
     }
-    const instance = this.#instance(command.target === 'node' ? await cluster.target() : undefined);
+    const instance = this.#instance(await target());
     if (instance.banner !== undefined) await this.#banner(instance);
     const code = instance.banner === undefined ? await plan.print(instance.nodeTool(), {}) : 0;
     if (code === 0) terminal.note('--dry-run: nothing was run.');
@@ -145,6 +161,7 @@ export class Run {
   async #runOnNode(node: Node, reasons: Set<string>): Promise<Result> {
     const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
+    await this.#passLossGate(instance);
     try {
       return await applyListOptions(await resultOf(instance, this.#invocation), this.#listOptions);
     } catch (error) {
@@ -279,6 +296,8 @@ export class Run {
     return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, toolNode));
   }
 }
+
+const reportsLosses = (instance: CommandInstance): boolean => 'sideEffects' in instance || 'namedLosses' in instance;
 
 /** Calls the command's `run`: once, or for each virtual host. */
 async function resultOf(instance: CommandInstance, invocation: Invocation): Promise<Result> {

@@ -46,6 +46,11 @@ export const ifNotExists = (object?: keyof typeof present) => ({
   },
 });
 
+/** For a command that has side effects: see `src/cli/loss-gate.ts`. */
+export const allowMessageLoss = {
+  'allow-message-loss': rabbitctlOnly(flag('go on even if messages or definitions are lost as a side effect')),
+};
+
 export type AllVhostsFlag = Flag & { readonly banner?: string; readonly objects?: string };
 
 /** For a list of one virtual host's `objects`. */
