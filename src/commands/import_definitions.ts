@@ -2,8 +2,9 @@ import { existsSync } from 'node:fs';
 import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
-import { confirmPolicyWrites, confirmUnreadPolicies } from '../cli/support/policy-writes.js';
+import { confirmUnreadPolicies, policyLosses } from '../cli/support/policy-writes.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
 import { JsonSyntaxError } from '../definitions/json-scanner.js';
@@ -47,6 +48,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         'after the import, remove each binding that leads to a queue of the file but is not in the file; asks first, and implies --verify',
       ),
     ),
+    ...allowMessageLoss,
   };
   static override showsDryRun = true;
   static override examples = [
@@ -94,7 +96,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
     if (placed === undefined) await confirmUnreadPolicies(this.context, 'Import the file anyway?');
-    else await confirmPolicyWrites(this.context, policyWritesOf(placed), 'Import the file anyway?');
+    else await this.context.acceptSideEffects(() => policyLosses(this.context, policyWritesOf(placed)));
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.js');

@@ -2,8 +2,10 @@ import type { ManagementApi, RequestOptions } from '../../src/api/management-api
 import { collectItems } from '../../src/async/items.js';
 import type { CommandClass, CommandInstance } from '../../src/cli/command.js';
 import type { NodeToolOptions } from '../../src/cli/context.js';
+import { acceptSideEffects } from '../../src/cli/loss-gate.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
+import type { Loss } from '../../src/queues/loss.js';
 import { withTool } from '../cluster/with-tool.js';
 import { itemsByRequest } from '../helpers/items-by-request.js';
 
@@ -147,6 +149,8 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     },
     note: (line: string) => notes.push(line),
     confirm: given.confirm ?? (async () => Promise.reject(new Error('nothing may be asked here'))),
+    acceptSideEffects: (find: () => Promise<readonly Loss[]>): Promise<void> =>
+      acceptSideEffects({ command, input: { flags: context.flags } } as never, context as never, find),
     stdin: async function* () {
       yield given.stdin ?? Buffer.of();
     },

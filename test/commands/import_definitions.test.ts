@@ -42,6 +42,7 @@ describe('over HTTP', () => {
       flags: { format: from.format ?? 'json', verify: from.verify ?? false, 'dry-run': from.dry ?? false },
       ...{ note: (line: string) => notes.push(line), signal: new AbortController().signal },
       ...{ stdin, outputFormat: 'text', version: async () => ({ rabbitmq: '4.0.5', erlang: '27.2' }) },
+      acceptSideEffects: async (find: () => Promise<unknown>) => expect(await find()).toEqual([]),
     };
     return instanceOf(importDefinitions, context).run();
   };

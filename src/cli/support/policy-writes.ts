@@ -6,9 +6,11 @@ import type { Loss, PolicyWrite } from '../../definitions/policy-losses.js';
 import type { PolicyContext } from '../../definitions/single-policy.js';
 import { asUnknown, CliError, UsageError } from '../../errors.js';
 import { visible } from '../../format/visible.js';
+import type { Loss as SideEffect } from '../../queues/loss.js';
 import { withQuorumQueueHint } from '../../queues/mirroring.js';
 import { lines } from '../../text/advice.js';
 import { nearestPolicyKey, policyKeys } from '../../versions/refusals/accepted-keys.js';
+import type { Context } from '../context.js';
 import { invokedTool } from '../program.js';
 
 /** Throws the server's refusal of a policy with the message and the exit code of rabbitmqctl. */
@@ -30,6 +32,20 @@ function withNearestKeys(error: unknown): unknown {
 /** Ask before the write, and print after it. Without a policy, the warnings are about clearing it. Scripts get none. */
 export const policyWarnings = async (context: PolicyContext & { onTerminal: boolean }, policy?: PolicyDefinition) =>
   context.onTerminal ? (await import('../../definitions/single-policy.js')).deadLetterWarnings(context, policy) : [];
+
+/** What writing these policies in this order would cost the existing queues, for the gate. Throws if that is unknown. */
+export async function policyLosses(
+  { cluster }: Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool'>,
+  writes: readonly PolicyWrite[],
+): Promise<readonly SideEffect[]> {
+  if (writes.length === 0) return [];
+  const { judgePolicyWrites } = await import('../../definitions/policy-losses.js');
+  const { losses } = await judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq);
+  return losses.map(({ vhost, queue, text }) => ({
+    object: `queue ${JSON.stringify(queue)} in virtual host ${JSON.stringify(vhost)}`,
+    effect: text.slice(`queue ${JSON.stringify(queue)} in ${vhost}: `.length),
+  }));
+}
 
 interface WriteContext extends Pick<PolicyContext, 'cluster' | 'note'> {
   readonly flags: { readonly 'dry-run'?: boolean | undefined };
