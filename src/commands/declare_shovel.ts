@@ -1,4 +1,4 @@
-import { unescape as percentDecode } from 'node:querystring';
+import { getParameter } from '../api/parameters.js';
 import { getCurrentUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, parsedOption, text } from '../cli/flags/input.js';
@@ -12,17 +12,21 @@ import {
   uriOption,
   urisWithPasswords,
 } from '../cli/flags/links.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { checkNewName } from '../cli/flags/topology.js';
 import { declareLink } from '../cli/support/links.js';
-import { AlreadyExists, CliError, DataError, NotFound, NotPermitted, UsageError } from '../errors.js';
+import { AlreadyExists, DataError, NotPermitted, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import type { Loss } from '../queues/loss.js';
+import { shovelLosses } from '../queues/rules/shovel-losses.js';
 import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override readonly section = 'parameters';
   static override summary = 'Declares a shovel, which moves messages from a queue or exchange to another';
+  static override description =
+    'The command refuses a shovel that would lose the backlog of its source queue, because a destination in this cluster does not route the messages or has no room for them. It cannot check a destination on another broker. To move a backlog once, use `move-messages`.';
   static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_shovel' };
   static override hasData = false;
   static override guide = 'docs/shovels-and-shards.md';
@@ -45,6 +49,7 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     ),
     'add-forward-headers': flag('record the route of each message in its header x-shovelled'),
     ...linkFlags,
+    ...allowMessageLoss,
   };
   static override examples = [
     'rabbitctl declare_shovel retry -p shop --source-queue failed --destination-queue orders --delete-after queue-length',
@@ -81,37 +86,25 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     return `Declaring shovel "${this.args.name}" in vhost "${this.flags.vhost}" ...`;
   }
 
+  override async sideEffects(): Promise<readonly Loss[]> {
+    const { cluster, args, flags } = this;
+    const { vhost, replace } = flags;
+    const uris = roles.map((role) => this.#end(role).uris);
+    const losses = await shovelLosses(cluster, vhost, { name: args.name, value: this.#settings(uris) });
+    if (losses.length === 0 || replace) return losses;
+    // Without --replace, an existing shovel stays as it is.
+    return (await getParameter(cluster.api, { component: 'shovel', vhost, name: args.name })) ? [] : losses;
+  }
+
   async run(): Promise<Result> {
     const { cluster, args, flags, stdin, note } = this.context;
-    const [source, destination] = await urisWithPasswords(
-      roles.map((role) => this.#end(role)),
-      stdin,
-    );
-    const settings = {
-      'src-protocol': 'amqp091',
-      'src-uri': source,
-      'src-queue': flags['source-queue'],
-      'src-exchange': flags['source-exchange'],
-      'src-exchange-key': flags['source-routing-key'],
-      'src-prefetch-count': flags.prefetch,
-      'src-delete-after': flags['delete-after'],
-      'dest-protocol': 'amqp091',
-      'dest-uri': destination,
-      'dest-queue': flags['destination-queue'],
-      'dest-exchange': flags['destination-exchange'],
-      'dest-exchange-key': flags['destination-routing-key'],
-      'dest-add-forward-headers': flags['add-forward-headers'] || undefined,
-      'ack-mode': flags['ack-mode'],
-      'reconnect-delay': inUnitsOf(1000, flags['reconnect-delay']),
-    };
-    // The shovel may declare a missing source, so look first.
-    const warning = await this.#deliveryLimitWarning();
+    const ends = roles.map((role) => this.#end(role));
+    const settings = this.#settings(await urisWithPasswords(ends, stdin));
     const isStored = await declareLink(
       cluster.api,
       { kind: 'shovel', vhost: flags.vhost, name: args.name, settings },
       flags.replace,
     ).catch((error: unknown) => this.#explainRefusal(error));
-    if (warning !== undefined) note(warning);
     if (isStored && !flags.quiet && !flags.silent)
       note(
         `The shovel connects in the background. To see its state: ${commandToType('shovel_status', [], { 'all-nodes': true })}`,
@@ -134,27 +127,25 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     throw Object.assign(error, { hint });
   }
 
-  async #deliveryLimitWarning(): Promise<string | undefined> {
-    const { cluster, args, flags } = this;
-    const queue = flags['source-queue'];
-    // In the other modes, a refused message does not return to its source.
-    if (queue === undefined || flags['ack-mode'] !== 'on-confirm') return undefined;
-    const unchecked = (reason: string) =>
-      `The delivery limit of source queue "${queue}" was not checked: ${reason}. A quorum queue with a limit can drop what the destination refuses.`;
-    const remark = (reason: string) => (flags.quiet || flags.silent ? undefined : unchecked(reason));
-    const vhost = localVhost(this.#end('source').uris[0] ?? '');
-    if (vhost === undefined) return remark('its URI names a host');
-    const found = await findDeliveryLimit(cluster, vhost, queue);
-    if (found instanceof NotFound) return remark('it does not exist yet');
-    if (found instanceof CliError) return unchecked(found.message);
-    if (found === undefined) return undefined;
-    return [
-      `Warning: source queue "${queue}" has a delivery limit of ${found.limit}, and drops or dead-letters a message that passes it.`,
-      found.countsNacks
-        ? `A message reaches that limit within ${isLowLimit(found.limit) ? 'moments' : 'minutes'} if the destination refuses messages, as a full queue with reject-publish does. Keep room there, or raise the limit.`
-        : 'Each lost connection of the shovel counts against the limit.',
-      `To stop the shovel: ${commandToType('clear_parameter', ['shovel', args.name], { vhost: flags.vhost })}`,
-    ].join('\n  ');
+  #settings([source, destination]: readonly unknown[]) {
+    const { flags } = this;
+    return {
+      'src-protocol': 'amqp091',
+      'src-uri': source,
+      'src-queue': flags['source-queue'],
+      'src-exchange': flags['source-exchange'],
+      'src-exchange-key': flags['source-routing-key'],
+      'src-prefetch-count': flags.prefetch,
+      'src-delete-after': flags['delete-after'],
+      'dest-protocol': 'amqp091',
+      'dest-uri': destination,
+      'dest-queue': flags['destination-queue'],
+      'dest-exchange': flags['destination-exchange'],
+      'dest-exchange-key': flags['destination-routing-key'],
+      'dest-add-forward-headers': flags['add-forward-headers'] || undefined,
+      'ack-mode': flags['ack-mode'],
+      'reconnect-delay': inUnitsOf(1000, flags['reconnect-delay']),
+    };
   }
 
   #end(role: (typeof roles)[number]): LinkEnd {
@@ -175,12 +166,6 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
 }
 
 const roles = ['source', 'destination'] as const;
-
-/** Returns the virtual host of a URI without a host, which means this cluster. */
-function localVhost(uri: string): string | undefined {
-  const match = /^amqps?:\/\/(?:[^/?]*@)?(?:\/([^?]*))?(?:\?|$)/.exec(uri);
-  return match === null ? undefined : percentDecode(match[1] ?? '/');
-}
 
 function parseDeleteAfter(word: string): string | number {
   if (word === 'never' || word === 'queue-length') return word;

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import declareShovel from '../../src/commands/declare_shovel.js';
 import getMessages from '../../src/commands/get_messages.js';
 import { DataError, TimedOut } from '../../src/errors.js';
 import { type Answers, runCommand } from './fakes.js';
@@ -42,20 +41,6 @@ it('get_messages counts removed messages that are cut off, or lost with the answ
   expect((await get({}, flags)).notes.join()).toMatch(/Removed 2 messages.*payload of 1 removed message/);
   const { error } = await get({ 'POST queues/%2F/q/get': new TimedOut('no answer') }, flags);
   expect(error?.hint).toContain('may have removed up to 5 messages');
-});
-
-it.each([
-  ['amqp://', 'limit of 20'],
-  ['amqp://ops@/%2f?heartbeat=5', 'limit of 20'],
-  ['amqp:///other', 'does not exist yet'],
-  ['amqp://west', 'names a host'],
-])('declare_shovel looks for the source at %s', async (uri, text) => {
-  const { notes } = await runCommand(declareShovel, {
-    args: { name: 's' },
-    flags: { vhost: 'shop', 'source-uri': [uri], 'source-queue': 'q', 'ack-mode': 'on-confirm' },
-    answers: { ...quorum(), 'PUT parameters/shovel/shop/s': undefined },
-  });
-  expect(notes[0]).toContain(text);
 });
 
 it('advises a dump if the broker refuses the count of a fetch', async () => {

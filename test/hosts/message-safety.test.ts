@@ -58,13 +58,6 @@ withLab('trixie', 'commands that could lose messages or show secrets', (lab) => 
     expect(ran.stderr).not.toContain('again');
   });
 
-  test('declare_shovel warns of a source with a delivery limit', async () => {
-    await declare('from', 'quorum', 0, since('4.0.0') ? {} : { 'x-delivery-limit': 20 });
-    const { code, stderr } = await run('declare_shovel s -q --source-queue from --destination-queue to');
-    expect([code, stderr]).toEqual([0, expect.stringContaining('delivery limit of 20')]);
-    expect(await typeAdvice(stderr)).toMatchObject({ code: 0 });
-  });
-
   test('delete_queue --if-empty fails for a quorum queue, and works for a classic one without HTTP', async () => {
     await declare('quorum', 'quorum', 1);
     for (const operator of [bench.operator, withoutHttp])

@@ -9,7 +9,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { asUnknown } from '../../errors.js';
 import { getDefinition, isLowLimit } from '../../queues/rules/delivery-limit.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { hasFeature } from '../../versions/capabilities.js';
+import { countsRefusals } from '../../queues/rules/shovel-losses.js';
 
 /** Returns the API of a node that suits the shovels; undefined if none is known to answer. Throws API errors. */
 export async function findShovelApi(
@@ -38,4 +38,4 @@ export const answers = async (api: ManagementApi): Promise<boolean> =>
 
 /** True if the target refuses messages while its node is down, and each refusal brings them nearer to a delivery limit. */
 export const refusalsCost = (source: QueueFacts, target: QueueFacts, version: string): boolean =>
-  target.type === 'classic' && isLowLimit(source.deliveryLimit) && hasFeature(version, 'requeue_counts_as_delivery');
+  target.type === 'classic' && isLowLimit(source.deliveryLimit) && countsRefusals(version);

@@ -5,6 +5,7 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { CliError, Interrupted, TimedOut } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
+import type { Settings } from '../quorum/settings.js';
 import { isServing } from '../shards.js';
 import { countColumns } from '../withheld-messages.js';
 import { deliveryLimitOf } from './delivery-limit.js';
@@ -59,26 +60,7 @@ export async function readQueueFacts(
   ]);
   const found = all
     .filter(({ name = '' }) => names?.includes(name) ?? true)
-    .map((queue) => {
-      const { name = '', state, messages, messages_ready: ready } = queue;
-      const policy = policyDefinitionOf(queue, policies, rabbitmq);
-      const limits = lengthLimitsOf(queue, policy, rabbitmq);
-      // A queue that is down may report 0.
-      const answers = isServing(state) && typeof messages === 'number' && typeof ready === 'number';
-      return {
-        name,
-        type: typeOfQueue(queue),
-        definition: queue,
-        counts: answers ? { messages, ready } : undefined,
-        ...limits,
-        refuses: refusesExcess(limits),
-        isMirrored: 'ha-mode' in policy && hasFeature(rabbitmq, 'mirrored_queues'),
-        deliveryLimit: deliveryLimitOf(queue, policy, rabbitmq),
-        messageTtl: limitOf('message-ttl', queue.arguments, policy),
-        expires: limitOf('expires', queue.arguments, policy),
-        deadLetters: deadLetterRoute(queue.arguments, policy),
-      };
-    });
+    .map((queue) => factsOf(queue, policyDefinitionOf(queue, policies, rabbitmq), rabbitmq));
   const sized = found.filter(({ maxBytes }) => withSizes || Number.isFinite(maxBytes));
   const statistics =
     sized.length > mostByName
@@ -86,6 +68,28 @@ export async function readQueueFacts(
       : await Promise.all(sized.map(({ name }) => readStatistics(api, vhost, name, sampleColumns)));
   const samples = new Map(statistics.map((row) => [row.name, sampleOf(row)]));
   return new Map(found.map((queue) => [queue.name, { ...queue, sample: samples.get(queue.name) }]));
+}
+
+/** `policy` has the keys that apply to the queue. */
+export function factsOf(queue: Queue, policy: Settings, version: string): QueueFacts {
+  const { name = '', state, messages, messages_ready: ready } = queue;
+  const limits = lengthLimitsOf(queue, policy, version);
+  // A queue that is down may report 0.
+  const answers = isServing(state) && typeof messages === 'number' && typeof ready === 'number';
+  return {
+    name,
+    type: typeOfQueue(queue),
+    definition: queue,
+    counts: answers ? { messages, ready } : undefined,
+    sample: undefined,
+    ...limits,
+    refuses: refusesExcess(limits),
+    isMirrored: 'ha-mode' in policy && hasFeature(version, 'mirrored_queues'),
+    deliveryLimit: deliveryLimitOf(queue, policy, version),
+    messageTtl: limitOf('message-ttl', queue.arguments, policy),
+    expires: limitOf('expires', queue.arguments, policy),
+    deadLetters: deadLetterRoute(queue.arguments, policy),
+  };
 }
 
 /** Returns the number and size of a queue's ready messages from the statistics, if they have them. Throws API errors. */

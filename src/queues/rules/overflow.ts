@@ -1,0 +1,70 @@
+// Whether messages that rabbitctl sends would push older ones out of a queue.
+
+import { systemClock } from '../../async/clock.js';
+import type { Cluster } from '../../cluster/cluster.js';
+import type { Loss } from '../loss.js';
+import { countMessages, quorumCountLagMs } from '../message-counts.js';
+import { type QueueFacts, readReadySample } from './queue-facts.js';
+import { bytesIn, hasLimit, type LengthLimits, roomIn } from './room.js';
+
+/** True if the queue, once it is full, confirms a message and drops its oldest one. An exclusive queue keeps no backlog. */
+export const dropsOldest = (queue: LengthLimits & Pick<QueueFacts, 'definition'>): boolean =>
+  hasLimit(queue) && queue.overflow === 'drop-head' && !queue.definition.exclusive;
+
+export const roomAdvice = 'Let consumers shorten the full queue, or raise its limit.';
+
+/** Returns how many of the messages do not fit into the queue, or undefined if a count or size is unknown. */
+export function excessIn(queue: QueueFacts, messages: number, meanBytes: number | undefined): number | undefined {
+  // Only ready messages count against a limit.
+  const room = roomIn({ ...queue, counts: queue.counts && { messages: queue.counts.ready } }, meanBytes);
+  return room === undefined ? undefined : Math.max(0, messages - room);
+}
+
+/** For a queue that `dropsOldest`, and its `excessIn`. */
+export function overflowLoss(vhost: string, queue: QueueFacts, excess: number | undefined): Loss {
+  const effect =
+    excess === undefined
+      ? `it may drop its oldest messages at its ${limitText(queue)}, because a count or the size of the messages is unknown`
+      : `it drops about ${excess} of its oldest messages at its ${limitText(queue)}`;
+  return { object: `queue "${queue.name}" in virtual host "${vhost}"`, effect, avoid: roomAdvice };
+}
+
+export const limitText = ({ maxLength, maxBytes }: LengthLimits): string =>
+  Object.entries({ 'max-length': maxLength, 'max-length-bytes': maxBytes })
+    .flatMap(([key, limit]) => (Number.isFinite(limit) ? `${key} of ${limit}` : []))
+    .join(' or ');
+
+/**
+ * Counts the quorum queues anew, and waits for the first statistics of a queue whose size matters. If no node can be
+ * asked, it waits for the counts too, unless the caller `acceptsLag`. Throws API errors.
+ */
+export async function recount(
+  cluster: Pick<Cluster, 'api' | 'answering'>,
+  vhost: string,
+  queues: readonly QueueFacts[],
+  { withSizes = false, acceptsLag = false } = {},
+): Promise<readonly QueueFacts[]> {
+  const { api } = cluster;
+  const { sleep } = systemClock;
+  const late = new Set(queues.filter(({ type }) => type === 'quorum').map(({ name }) => name));
+  const only = ({ name = '' }) => late.has(name);
+  const node = () => cluster.answering();
+  const counted =
+    late.size === 0 ? [] : await countMessages(api, { vhost, only, expected: late.size, node, sleep, acceptsLag });
+  return Promise.all(
+    queues.map(async (queue) => {
+      let { counts, sample } = queue;
+      if (late.has(queue.name)) {
+        const messages = counted.find(({ name }) => name === queue.name)?.messages;
+        const held = counts ? counts.messages - counts.ready : 0;
+        counts = messages === undefined ? undefined : { messages, ready: Math.max(0, messages - held) };
+      }
+      const needsSize = (withSizes || Number.isFinite(queue.maxBytes)) && Boolean(counts?.ready);
+      for (let ms = 0; needsSize && bytesIn({ counts, sample }) === undefined && ms < quorumCountLagMs; ms += 1000) {
+        if (ms > 0) await sleep(1000);
+        sample = await readReadySample(api, vhost, queue.name);
+      }
+      return { ...queue, counts, sample };
+    }),
+  );
+}
