@@ -1,5 +1,5 @@
 // Two clusters can have equal node names and cluster names, and an import can copy the cluster id. So these can only
-// show that two clusters differ. A node's process shows that they are one.
+// show that two clusters differ. A node's process shows that they are one, and so does its machine.
 
 import type { ManagementApi } from '../api/management-api.js';
 import { listNodes } from '../api/nodes.js';
@@ -15,6 +15,8 @@ export interface Identity {
   /** The node that answered, or the node of the machine. */
   readonly node: string;
   readonly id?: unknown;
+  /** The boot of the kernel and the network namespace, within which a node's name is unique. Only Linux tells them. */
+  readonly machine?: string | undefined;
   readonly members?: readonly string[] | undefined;
   readonly processes: ReadonlyMap<string, NodeProcess | 'none'>;
 }
@@ -31,6 +33,7 @@ export type Likeness = 'same' | 'different' | 'unknown';
 export function compareIdentities(one: Identity, other: Identity): Likeness {
   if (one.id !== undefined && other.id !== undefined && one.id !== other.id) return 'different';
   if (one.members?.includes(other.node) === false || other.members?.includes(one.node) === false) return 'different';
+  if (one.machine !== undefined && one.machine === other.machine && one.node === other.node) return 'same';
   const verdicts = [...one.processes].map(([name, process]) => compareProcesses(process, other.processes.get(name)));
   return verdicts.includes('same') ? 'same' : verdicts.includes('different') ? 'different' : 'unknown';
 }
@@ -58,14 +61,20 @@ export async function identityOverHttp(api: ManagementApi): Promise<Identity> {
 
 /** Asks the node's machine, also while the node is down. Throws the errors of `Host.run`. */
 export async function identityOnMachine(node: Node): Promise<Identity> {
-  const hostname = (await node.host.run(['uname', '-n'])).stdout.trim();
+  const facts = 'uname -n; cat /proc/sys/kernel/random/boot_id && readlink /proc/self/ns/net';
+  const [hostname = '', boot, network] = (await node.host.run(['sh', '-c', facts])).stdout.trim().split('\n');
+  const machine = network && `${boot} ${network}`;
   const expression = '{os:getpid(), element(1, erlang:statistics(wall_clock)), element(2, inet:gethostname())}.';
   const output = await node.tool('rabbitmqctl', ['eval', expression], { deadline: 75_000 }).catch(asUnknown);
   const [, pid, uptime, nodeHost] = /\{"(\d+)",\s*(\d+),\s*"(.*)"\}/.exec(output?.stdout ?? '') ?? [];
   const processes = new Map<string, NodeProcess | 'none'>();
   if (pid !== undefined) processes.set(node.name, { pid, startedAt: Date.now() - Number(uptime) });
   else if (output?.stderr.includes('not running at all')) processes.set(node.name, 'none');
-  if (shortHost(nodeHost ?? hostOf(node.name)) === shortHost(hostname)) return { node: node.name, processes };
+  if (shortHost(nodeHost ?? hostOf(node.name)) === shortHost(hostname)) return { node: node.name, machine, processes };
   // With a shared cookie, the tools also reach the node from a machine of another cluster.
-  return { node: (await nodeNameViaTool(node).catch(asUnknown)) ?? `rabbit@${shortHost(hostname)}`, processes };
+  return {
+    node: (await nodeNameViaTool(node).catch(asUnknown)) ?? `rabbit@${shortHost(hostname)}`,
+    machine,
+    processes,
+  };
 }

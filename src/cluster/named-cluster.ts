@@ -1,4 +1,5 @@
 import { LoginRefused, LoopbackOnly } from '../api/errors.js';
+import { hostOf } from '../config/addresses.js';
 import type { Setting } from '../config/layer.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import { Passwords, Tokens } from '../config/secrets.js';
@@ -146,13 +147,20 @@ class DetourCheck {
     return this.#using(this.#ownSettings(this.own), askAll, { ...this.context, connectDeadline: 3000 });
   }
 
-  /** The reason for a tunnel is often that the entry's API cannot be reached. Its machine may be, and it has node names. */
+  /** The reason for a tunnel is often that the entry's API cannot be reached. Its machine may be. */
   async #judgeWithoutApi(channel: Channel, seen: Identity): Promise<void> {
     const { listedNames, apiOnly, forMember } = this.detour.direct;
     const known = [seen.node, ...(seen.members ?? [])].find((name) => listedNames.includes(name));
-    if (!this.onlyReads && !apiOnly.value) {
+    const member = known === undefined ? this.own[0] : forMember(known);
+    const { origin } = channel === 'api' ? member.api.url : member.ssh.host;
+    const isLacking = ['built in', 'host of the URL'].includes(origin);
+    // Without a URL, the entry means the host in a node's name. The variable may add the scheme and the port.
+    const { hostname } = new URL(this.settings.nodes[0].api.url.value);
+    if (channel === 'api' && isLacking && known === seen.node && hostname === hostOf(known)) return;
+    const isUndescribed = isLacking && listedNames.length === 0;
+    if (!apiOnly.value && !(isUndescribed && this.onlyReads)) {
       const own = await this.#using(
-        this.#ownSettings([known === undefined ? this.own[0] : forMember(known)]),
+        this.#ownSettings([member]),
         async (cluster) => identityOnMachine(await cluster.target()),
         { ...this.context, askSecret: undefined },
       ).catch(asUnknown);
@@ -160,12 +168,8 @@ class DetourCheck {
       if (likeness === 'different') throw this.refusal(channel, true);
       if (likeness === 'same') return;
     }
-    if (known !== undefined || this.own.some(({ name }) => name.value === seen.node)) return;
-    if (listedNames.length > 0) throw this.refusal(channel, seen.members !== undefined);
-    const { origin } = channel === 'api' ? this.own[0].api.url : this.own[0].ssh.host;
-    const isLacking = ['built in', 'host of the URL'].includes(origin);
-    if (!isLacking && !this.onlyReads) throw this.refusal(channel, false);
-    if (!isLacking) this.context.warn(`Warning: ${this.refusal(channel, false).message}`);
+    const isUnlisted = listedNames.length > 0 && known === undefined && seen.members !== undefined;
+    if (!isUndescribed) throw this.refusal(channel, isUnlisted);
   }
 
   refusal(channel: Channel, isCertain: boolean): ConfigError {
@@ -187,7 +191,9 @@ class DetourCheck {
         hint: [
           `${name} leads ${channel === 'ssh' ? 'SSH ' : ''}to ${used.value} (${variable.origin}).`,
           `${entry}${cluster.origin.includes('RABBITCTL_CLUSTER') ? ', which RABBITCTL_CLUSTER names,' : ''} is at ${own.value} (${ownOrigin}).`,
-          ...(isCertain ? [] : [`If the address is a member's, add that member to "nodes" of ${entry}.`]),
+          ...(isCertain
+            ? []
+            : [`${entry} does not show its identity there, and two clusters can have equal node names.`]),
           `Unset ${name} to use ${entry}. ${next}`,
         ].join('\n'),
       },

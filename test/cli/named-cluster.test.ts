@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ApiSettings } from '../../src/api/api-settings.js';
 import { openApi } from '../../src/api/client.js';
+import { compareIdentities, type Identity } from '../../src/cluster/identity.js';
 import { guardNamedCluster } from '../../src/cluster/named-cluster.js';
 import { thisMachine } from '../../src/config/addresses.js';
 import { readConfig } from '../../src/config/config-file.js';
@@ -98,7 +99,6 @@ describe('a variable keeps working', () => {
   });
 
   it.each([
-    ['if the entry cannot be reached, and lists the node', at(silent)],
     ['if the entry has only a login', 'api.username = "ops"'],
     ['if the entry leaves the host open', 'api.url = "http://{host}:1"'],
   ])('%s', async (_, entry) => {
@@ -114,6 +114,7 @@ describe('a variable keeps working', () => {
 });
 
 it.each([
+  ['lists a node of the same name', at(silent)],
   ['lists other nodes', at(silent, 'rabbit@mq7')],
   ['lists no nodes', `api.url = "${silent}"`],
 ])('refuses a write if the entry cannot be reached and %s, unless --url is given', async (_, entry) => {
@@ -122,6 +123,25 @@ it.each([
   expect([code, writes(other)]).toEqual([78, []]);
   expect(stderr).toContain('cannot confirm that RABBITCTL_URL leads to the cluster prod');
   expect((await purgeIn(entry, other.url, '--url', other.url)).code).toBe(0);
+});
+
+it('refuses a read too if only the node names are equal', async () => {
+  const env = { ...login, RABBITCTL_CONFIG: configOf({ prod: at(silent) }), RABBITCTL_URL: (await cluster({})).url };
+  expect(await run(['-C', 'prod', 'export_definitions', '-'], { env })).toMatchObject({ code: 78, stdout: '' });
+});
+
+it('recognises a stopped node only by its machine', () => {
+  const stopped = (machine?: string): Identity => ({
+    node: 'rabbit@mq1',
+    machine,
+    processes: new Map([['rabbit@mq1', 'none']]),
+  });
+  const pairs = [['a', 'a'], ['a', 'b'], []];
+  expect(pairs.map(([one, other]) => compareIdentities(stopped(one), stopped(other)))).toEqual([
+    'same',
+    'unknown',
+    'unknown',
+  ]);
 });
 
 describe('an entry with nodes, whose URL the variable supplies', () => {
