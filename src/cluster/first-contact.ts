@@ -15,16 +15,27 @@ export type WithEntry = <T>(keys: EntryKeys, work: (cluster: Cluster) => Promise
 
 export type Login = Awaited<ReturnType<typeof askCluster>> & { readonly url: string };
 
-/** Logs in at the first URL, or at the second if nothing listens at the first. Throws the errors of the API. */
-export async function logIn([url = '', next]: readonly string[], keys: EntryKeys, use: WithEntry): Promise<Login> {
+/**
+ * Logs in at the first URL, or at the second if nothing listens at the first. `permit` throws if the login may not go
+ * to a URL, and gets the failure of the one before. Throws the errors of the API.
+ */
+export async function logIn(
+  [url = '', next]: readonly string[],
+  keys: EntryKeys,
+  use: WithEntry,
+  permit: (url: string, failure?: CliError) => Promise<void>,
+  failure?: CliError,
+): Promise<Login> {
+  await permit(url, failure);
   // The name only fills in {host} of an exec prefix.
   const nodes = [`rabbit@${hostIn(url)}`].filter(isFullName);
   try {
     return { url, ...(await use({ ...keys, ...(nodes[0] && { nodes }), api: { ...keys.api, url } }, askCluster)) };
   } catch (error) {
     const isClosed = error instanceof NoConnectionInTime || (error instanceof Unavailable && !error.reached);
-    if (next === undefined || !isClosed || (error instanceof ApiUnavailable && error.why === 'tls')) throw error;
-    return logIn([next], keys, use);
+    const isFinal = error instanceof ApiUnavailable && ['tls', 'name'].includes(error.why);
+    if (next === undefined || !isClosed || isFinal) throw error;
+    return logIn([next], keys, use, permit, error);
   }
 }
 

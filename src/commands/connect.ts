@@ -4,16 +4,16 @@ import { commandOption } from '../cli/flags/rolling.js';
 import { httpTo } from '../cli/support/access.js';
 import { reachReport } from '../cli/support/connect-report.js';
 import { addMembers, type Login, logIn, nameFromUrl, tryMembers, type WithEntry } from '../cluster/first-contact.js';
-import { splitUrl } from '../config/addresses.js';
+import { isLoopback, splitUrl } from '../config/addresses.js';
 import { configPath } from '../config/config-file.js';
 import { EditableConfig } from '../config/editable-config.js';
 import { overridingVariable, readVariable } from '../config/flags-and-env.js';
 import { definedKeys, describeEntry, saveEntry } from '../config/new-entry.js';
-import { DataError, UsageError } from '../errors.js';
+import { type CliError, DataError, UsageError } from '../errors.js';
 import { folded } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
 import { visible } from '../format/visible.js';
-import { commandHere } from '../text/advice.js';
+import { commandHere, lines } from '../text/advice.js';
 import { nearest } from '../text/nearest.js';
 
 export default class Connect extends BaseCommand<typeof Connect> {
@@ -63,7 +63,8 @@ export default class Connect extends BaseCommand<typeof Connect> {
   async run(): Promise<Result> {
     const { args, flags, env, ask, firstLine } = this.context;
     const typed = args.address ?? flags.url;
-    const urls = urlsOf(typed ?? readVariable(env, 'RABBITCTL_URL'), flags.ca ?? flags.cert ?? flags['server-name']);
+    const address = typed ?? readVariable(env, 'RABBITCTL_URL');
+    const urls = urlsOf(address, flags.ca ?? flags.cert ?? flags['server-name']);
     const addresses = urls.map((url) => splitUrl(url, (why) => new UsageError(`the address ${why}`)).url);
     const name = flags.name ?? nameFromUrl(addresses[0] ?? '');
     const file = await EditableConfig.open(configPath(flags, env));
@@ -82,19 +83,23 @@ export default class Connect extends BaseCommand<typeof Connect> {
       const cluster = await this.context.trialCluster({ config: trial, cluster: name, secrets, sshMayPrompt });
       return work(cluster).finally(() => cluster.close());
     };
-    const login = await logIn(addresses, entry.keys, use);
+    const { tunnel = config.defaults.api.tunnel?.value, port_forward: isForwarded } = entry.keys.api;
+    const login = await logIn(addresses, entry.keys, use, async (url, failure) => {
+      const isPrivate = url.startsWith('https:') || isLoopback(new URL(url).hostname) || tunnel || isForwarded;
+      if (!isPrivate && !/^\s*http:\/\//i.test(address ?? '')) await this.#confirmPlainHttp(url, failure);
+    });
     const vhost = defaultVhost(flags.vhost, login);
     const keys = await addMembers(login, { vhost, ...entry.keys }, use);
     const members = await use(keys, tryMembers);
     const typing = (...words: string[]) =>
       commandHere(['rabbitctl', ...(flags.config === undefined ? [] : ['--config', flags.config]), ...words]);
     const way = (keys.api_only ?? config.defaults.general.apiOnly?.value) ? undefined : flags.exec ? 'exec' : 'SSH';
-    const lines = [
+    const report = [
       ...reachReport(login, members, way, flags['dry-run'] ? undefined : typing('-C', name, 'doctor')),
       '',
     ];
     if (flags['dry-run'])
-      return value(folded([...lines, `This would be saved as ${name} in ${file.file}.`].join('\n')));
+      return value(folded([...report, `This would be saved as ${name} in ${file.file}.`].join('\n')));
 
     const saved = await saveEntry(file.file, name, { ...entry, keys }, env);
     const variable = keys.api.password_env ?? keys.api.token_env;
@@ -109,19 +114,33 @@ export default class Connect extends BaseCommand<typeof Connect> {
       override && `${override} is set, and overrides the default. Unset it to use ${name}.`,
       isDefault ? `Next: ${typing('list_queues')}` : `To make it the default: ${typing('use-cluster', name)}`,
     ];
-    return value(folded([...lines, ...outcome.filter(Boolean)].join('\n')));
+    return value(folded([...report, ...outcome.filter(Boolean)].join('\n')));
   }
 
   async #confirmReplacing(name: string, file: string): Promise<void> {
     const { flags, ask } = this.context;
     if (flags.yes) return;
-    const answer = await ask?.(`The cluster ${name} is already in ${file}.\nReplace all its settings? [y/N] `);
-    if (/^y(es)?$/i.test(answer?.trim() ?? '')) return;
+    if (isYes(await ask?.(`The cluster ${name} is already in ${file}.\nReplace all its settings? [y/N] `))) return;
     throw new UsageError(`the cluster ${name} is already in ${file}, so nothing was changed`, {
       hint: 'Choose another name with --name, or add --yes to replace all its settings.',
     });
   }
+
+  /** --yes is no agreement. Whoever can block the TLS port must not get the password for it. */
+  async #confirmPlainHttp(url: string, failure: CliError | undefined): Promise<void> {
+    const { flags, ask } = this.context;
+    const risk = `${url} has no TLS, so others on the network could read the login, now and at every later command.`;
+    const question = lines(failure && `TLS failed: ${failure.message}`, risk, 'Use it anyway? [y/N] ');
+    if (!flags.yes && isYes(await ask?.(question))) return;
+    const hint = lines(
+      `The login was not sent, and nothing was saved. ${risk}`,
+      `To use it anyway, repeat the command with ${url} as the address. To go through SSH instead, add --tunnel.`,
+    );
+    throw failure ? Object.assign(failure, { hint }) : new UsageError('plain HTTP needs a typed http://', { hint });
+  }
 }
+
+const isYes = (answer = ''): boolean => /^y(es)?$/i.test(answer.trim());
 
 /** Holds a typed secret during the trial. No program inherits it. */
 const secretVariable = 'the typed secret';

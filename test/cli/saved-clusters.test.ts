@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { migrationParameter } from '../../src/operations/migrate-queues/plan/record.js';
 import { json } from '../api/servers.js';
 import { type Answer, type Broker, broker, refuse } from './broker.js';
-import { run, type WorldOptions } from './world.js';
+import { run, World, type WorldOptions } from './world.js';
 
 let home: string;
 let file: string;
@@ -75,6 +75,37 @@ describe('connect', () => {
   it('does not say that this machine was asked if the address is silent', async () => {
     const { code, stderr } = await typed('connect http://127.0.0.1:1');
     expect([code, stderr]).toEqual([69, expect.not.stringContaining('No cluster is named')]);
+  });
+
+  describe('to another machine without TLS', () => {
+    // The fake broker is the proxy, so it gets every request.
+    const proxied = () => ({ HOME: home, http_proxy: node.url, https_proxy: node.url, RABBITCTL_TOKEN: 'tok' });
+
+    it.each([
+      ['mq1', 69],
+      ['mq1 --yes', 69],
+      ['mq1:15672', 64],
+    ])('sends no login for %s', async (address, code) => {
+      const ran = await typed(`connect ${address} --api-only`, { env: proxied() });
+      expect(ran).toMatchObject({ code, stderr: expect.stringContaining('with http://mq1:15672 as the address') });
+      expect([node.requests(), readdirSync(home)]).toEqual([[], []]);
+    });
+
+    it('follows a typed http://', async () => {
+      expect(await typed('connect http://mq1:15672 --api-only', { env: proxied() })).toMatchObject({ code: 0 });
+    });
+
+    it.each([
+      ['y', 0],
+      ['', 69],
+    ])('asks on a terminal, and gets "%s"', async (answer, code) => {
+      const world = new World({ terminal: true, env: proxied() });
+      const ran = world.run(['connect', 'mq1', '--api-only']);
+      await expect.poll(() => world.stderr, { timeout: 30_000 }).toContain('Use it anyway?');
+      expect(node.requests()).toEqual([]);
+      world.stdin.write(`${answer}\r`);
+      expect([(await ran).code, existsSync(file)]).toEqual([code, code === 0]);
+    });
   });
 
   it('tries the node tool through the prefix of --exec', async () => {

@@ -58,7 +58,10 @@ withLab('trixie', 'connect', (lab) => {
     const operator = new Operator(`[defaults.ssh]\nconfig_file = "${lab().sshConfigFile}"\n`);
     onTestFinished(() => operator.leave());
     const login = ['--username', lab().username, '--password-file', lab().passwordFile];
-    const connected = await operator.run('connect', host().address, '--name', 'prod', '-p', 'first-day', ...login);
+    const url = `http://${host().address}:15672`;
+    const refused = await operator.run('connect', host().address, '--yes', ...login);
+    expect(refused).toMatchObject({ code: 69, stderr: expect.stringContaining(`with ${url} as the address`) });
+    const connected = await operator.run('connect', url, '--name', 'prod', '-p', 'first-day', ...login);
     expect(connected).toMatchObject({ code: 0, stdout: expect.stringMatching(/works +works/) });
     for (const columns of [['name'], ['name', 'pid']])
       expect((await operator.run('list_queues', ...columns)).stdout).toMatch(/vhost first-day.*invoices/s);
