@@ -218,9 +218,9 @@ describe('a take-over without a journal', () => {
   });
 });
 
-it.each(['upgrade-all-at-once', 'restart'] as const)('a take-over of %s asks about stored programs', async (kind) => {
+it('a take-over asks about the programs that the machines store', async () => {
   const hookAfter = { argv: ['notify', 'the team'], where: 'node' } as const;
-  current = openScene({ options: { kind, hookAfter } });
+  current = openScene({ options: { kind: 'upgrade-all-at-once', hookAfter } });
   await current.use('run', { killedIn: 'stop' });
   expect(JSON.stringify(current.world.nodes.map(({ stopRecord }) => stopRecord))).not.toContain('notify');
   const line = "--hook-after, on the nodes: notify 'the team'";

@@ -107,7 +107,7 @@ export function queueTypeFor({ defaultQueueType, vhostQueueTypes = [] }: Convers
 
 /**
  * The options that shared checks and steps read. An operation extends them in its own `options.ts`, with optional fields,
- * because a stored plan may be older. The journal and the lock store all options for `resume`, so none holds a secret.
+ * because a stored plan may be older. The cluster stores all options but the programs, so no other may hold a secret.
  */
 export interface RunOptions {
   readonly kind: RunKind;

@@ -38,6 +38,5 @@ export const moveVhostSpec = (openCluster: OpenCluster): OperationSpec<VhostMove
   nodes: openAllMembers,
   texts: vhostMoveTexts,
   procedure: moveVhost(openCluster),
-  programs: ({ options: { hookSwitch } }) => [{ option: 'hook-switch', argv: hookSwitch?.argv, where: 'local' }],
   resumeReads: ['amqp-url', 'to-amqp-url', 'vhost', 'to', 'hook-switch'],
 });

@@ -15,14 +15,10 @@ export const rollingRestartSpec: OperationSpec<RestartPlan, RestartFlags> = {
   overrides: { ...rollingSpec.overrides, ...allowing('failed-trial') },
   texts: restartTexts,
   procedure: rollingRestart,
-  programs: (plan) => {
-    const { hookStopped, reboot } = plan.options;
-    return [
-      { option: 'hook-stopped', argv: hookStopped?.argv, where: 'node' },
-      ...filesOfPut(plan),
-      { option: 'reboot', argv: reboot ? ['systemctl', 'reboot'] : undefined, where: 'node' },
-    ];
-  },
+  programs: (plan) => [
+    ...filesOfPut(plan),
+    { option: 'reboot', argv: plan.options.reboot ? ['systemctl', 'reboot'] : undefined, where: 'node' },
+  ],
 };
 
 /** The local file that `--put` reads, and the files that it writes. */

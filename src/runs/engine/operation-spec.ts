@@ -34,7 +34,7 @@ export interface OperationSpec<P extends Plan = Plan, Flags = never> extends Rec
   endsLinks?(plan: P, member: Member): boolean | Promise<boolean>;
   /** A node is done only if it runs the planned packages. */
   readonly upgradesPackages?: true;
-  /** What a plan runs or writes, besides the shared hooks and commands. A user who takes the run over must allow it. */
+  /** What a plan runs or writes, besides its hooks and custom commands. A user who takes the run over must allow it. */
   readonly programs?: (plan: P) => readonly PlannedProgram[];
   /** The options that name a local file, besides `backupDir` and `put`. */
   readonly localFiles?: readonly string[];

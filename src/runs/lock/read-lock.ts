@@ -19,6 +19,7 @@ import { commandToType } from '../../text/advice.js';
 import { discoverMembers } from '../nodes/open-run-nodes.js';
 import { ifUnreachable, mayBeUnreachable } from '../nodes/unreachable.js';
 import type { Plan } from '../records/plan.js';
+import { withheldVersion } from '../records/withheld-programs.js';
 
 /** The cluster's members and its lock, if held. */
 export interface LockSnapshot {
@@ -98,6 +99,7 @@ export async function readStoredPlan(
     return checkStored<Plan>(unpacked(stored, parameter), {
       origin: `global parameter ${parameter}`,
       fields: planFields,
+      newest: withheldVersion,
       hint,
     });
   }

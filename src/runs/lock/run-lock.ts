@@ -19,6 +19,7 @@ import { storedVersion, UnreadableRecord } from '../../cluster/runs/stored-versi
 import { CliError, Locked } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import type { Plan } from '../records/plan.js';
+import { withheldVersion, withholdPrograms } from '../records/withheld-programs.js';
 
 /** The lock methods that a run uses. */
 export type ClusterLock = Pick<
@@ -100,8 +101,9 @@ export class RunLock {
     await this.#write(beside === undefined ? {} : { beside }, true);
     await this.#clock.sleep(500);
     await this.check();
-    const { baseline: _, ...rest } = plan;
-    const storedPlan: PlanParameter = { ...rest, version: storedVersion, run: this.#record.run };
+    const { baseline: _, ...rest } = withholdPrograms(plan, this.#record.run);
+    const version = rest.withheld ? withheldVersion : storedVersion;
+    const storedPlan: PlanParameter = { ...rest, version, run: this.#record.run };
     const parameter = beside ? besidePlanParameter : this.#parameters.plan;
     await this.#ask((api) => putRecord(api, parameter, storedPlan, { run: storedPlan.run }));
     this.#stopBeating = this.#clock.every(heartbeatIntervalMs, () => {

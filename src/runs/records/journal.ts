@@ -239,13 +239,7 @@ const outOfServiceStates: ReadonlySet<string> = new Set([
 ]);
 
 /** Changes the stored plan, because the arguments of a hook are not for the events. Throws FileError. */
-export function replaceSwitchHook(
-  fileOfRun: (name: string) => string,
-  hookSwitch: Plan['options']['hookSwitch'],
-): void {
+export function changeRecordedPlan(fileOfRun: (name: string) => string, change: (plan: Plan) => Plan): void {
   const file = fileOfRun(planFile);
-  withFileError(file, () => {
-    const stored = JSON.parse(readFileSync(file, 'utf8')) as Plan;
-    writeAtomically(file, JSON.stringify({ ...stored, options: { ...stored.options, hookSwitch } }));
-  });
+  withFileError(file, () => writeAtomically(file, JSON.stringify(change(JSON.parse(readFileSync(file, 'utf8'))))));
 }

@@ -84,6 +84,8 @@ export interface Plan {
   readonly way?: Way;
   /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
   readonly putStamp?: string;
+  /** The digest of each hook and custom command that this copy of the plan lacks, by its option. */
+  readonly withheld?: Readonly<Record<string, string>>;
   /** The findings that `resume --accept` has accepted. */
   readonly accepted?: readonly string[];
   /** Extra lines shown before the confirmation prompt. */

@@ -15,7 +15,7 @@ import { applicationReport } from '../steps/application-report.js';
 import { nothingChanged } from './changed-options.js';
 import { asLockHolder } from './guard-writes.js';
 import { lockMachine } from './lock-machine.js';
-import { confirmPrograms, findResumableRun, notePrograms } from './resumable-run.js';
+import { confirmPrograms, findResumableRun, notePrograms, requirePrograms } from './resumable-run.js';
 
 /**
  * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.
@@ -31,6 +31,7 @@ export async function abortRun(
   const machineLock = await lockMachine(console, spec);
   try {
     const found = await findResumableRun(console, spec, takeOver, changed, adopted);
+    await requirePrograms(console, found, 'abort', changed);
     if (!(await confirmPrograms(console, found))) return exitCodeOf({ outcome: 'paused' }, false);
     const { run, plan } = found;
     const engine = openEngine(console, spec, run, plan, await spec.nodes(console.cluster, plan.options, plan.members));

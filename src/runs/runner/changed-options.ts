@@ -5,13 +5,16 @@ import { andMore } from '../../text/first-few.js';
 import type { Consent } from '../engine/consent.js';
 import type { Engine } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
-import { type OperationFlags, overridesOf, switchHookOf } from '../options/operation-flags.js';
+import { definedFields, type OperationFlags, overridesOf, switchHookOf } from '../options/operation-flags.js';
 import type { RunEvent } from '../records/event.js';
-import { replaceSwitchHook } from '../records/journal.js';
+import { changeRecordedPlan } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
+import { type Programs, programOptions, withPrograms } from '../records/withheld-programs.js';
 
 /** The run options that `resume` and `abort` may change. */
 export interface ChangedOptions extends Pick<RunOptions, 'timeouts' | 'overrides' | 'hookSwitch'> {
+  /** The hooks and custom commands that a take-over was given. */
+  readonly programs?: Programs;
   /** --accept was given. */
   readonly accepts?: boolean;
   /** What it accepts, once the run is found. */
@@ -21,16 +24,18 @@ export interface ChangedOptions extends Pick<RunOptions, 'timeouts' | 'overrides
 export const nothingChanged: ChangedOptions = { timeouts: {}, overrides: [] };
 
 /** Reads the changed options from the flags. */
-export const changedOptionsOf = (flags: OperationFlags): ChangedOptions => ({
+export const changedOptionsOf = (flags: OperationFlags & Programs, takeOver: boolean): ChangedOptions => ({
   timeouts: flags['state-timeout'] ?? {},
   overrides: overridesOf(flags),
   accepts: flags.accept === true,
   ...switchHookOf(flags),
+  ...(takeOver && { programs: definedFields(Object.fromEntries(programOptions.map((name) => [name, flags[name]]))) }),
 });
 
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
 export function ignoredOnResume({ resumeReads = [] }: OperationSpec, given: readonly string[]): readonly string[] {
   const read = ['state-timeout', 'accept', 'take-over', 'detailed-exit-codes', 'progress', ...resumeReads];
+  if (given.includes('take-over')) read.push(...programOptions);
   return given.filter((name) => !read.includes(name) && !name.startsWith('allow-')).map((name) => `--${name}`);
 }
 
@@ -38,7 +43,8 @@ export function ignoredOnResume({ resumeReads = [] }: OperationSpec, given: read
  * Applies the option changes of earlier `resume` calls (from the journal) and of this call to the plan. Drops from the
  * baseline the queues that the operator confirmed as deleted on purpose.
  */
-export function withChangedOptions(plan: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
+export function withChangedOptions(stored: Plan, events: readonly RunEvent[], changed: ChangedOptions): Plan {
+  const plan = withGivenPrograms(stored, changed);
   const { options } = plan;
   const timeouts = events.map((event) => (event.event === 'note' ? event.timeouts : undefined));
   const journaled = events.flatMap((event) =>
@@ -58,17 +64,22 @@ export function withChangedOptions(plan: Plan, events: readonly RunEvent[], chan
     ...(plan.baseline !== undefined && { baseline: withoutQueues(plan.baseline, gone) }),
     options: {
       ...options,
-      ...(changed.hookSwitch && { hookSwitch: changed.hookSwitch }),
       timeouts: Object.assign({}, options.timeouts, ...timeouts, changed.timeouts) as RunOptions['timeouts'],
       overrides: [...new Set([...overrides, ...changed.overrides])],
     },
   };
 }
 
+function withGivenPrograms(stored: Plan, { programs, hookSwitch }: ChangedOptions): Plan {
+  const plan = withPrograms(stored, { ...programs, 'hook-switch': hookSwitch?.argv });
+  return hookSwitch ? { ...plan, options: { ...plan.options, hookSwitch } } : plan;
+}
+
 /** Journals the changed options for later calls of `resume`. */
 export function journalChangedOptions(engine: Engine, changed: ChangedOptions): void {
-  const { timeouts, overrides, accepts, consent, hookSwitch } = changed;
-  if (hookSwitch) replaceSwitchHook(engine.file, hookSwitch);
+  const { timeouts, overrides, accepts, consent, hookSwitch, programs = {} } = changed;
+  if (hookSwitch || Object.keys(programs).length > 0)
+    changeRecordedPlan(engine.file, (plan) => withGivenPrograms(plan, changed));
   const limits = Object.entries(timeouts).map(([state, seconds]) => `${state}=${seconds}`);
   if (limits.length > 0) {
     engine.emit({ event: 'note', message: `--state-timeout ${limits.join(',')} was given to resume`, timeouts });

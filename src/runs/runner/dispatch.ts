@@ -146,9 +146,9 @@ async function runAction(
     case 'run':
       return startRun(console, spec, await chooseEngine(cluster, options()));
     case 'resume':
-      return resumeRun(console, spec, flags['take-over'], changedOptionsOf(flags), adopted);
+      return resumeRun(console, spec, flags['take-over'], changedOptionsOf(flags, flags['take-over']), adopted);
     case 'abort':
-      return abortRun(console, spec, flags['take-over'], changedOptionsOf(flags), adopted);
+      return abortRun(console, spec, flags['take-over'], changedOptionsOf(flags, flags['take-over']), adopted);
     case 'status':
       return showStatus(console, spec, outputFormat === 'json');
   }

@@ -22,6 +22,7 @@ import { blockersIn, planText } from '../progress/plan-text.js';
 import { type RunResult, verdictEvent } from '../records/event.js';
 import { newRunId, recordedRuns } from '../records/journal.js';
 import { nothingToDo, type Plan } from '../records/plan.js';
+import { programsOf } from '../records/withheld-programs.js';
 import { planAbort, rollBackAndRelease } from './abort-run.js';
 import type { ChangedOptions } from './changed-options.js';
 import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.js';
@@ -138,6 +139,7 @@ async function findPart({ plan, spec, run }: Engine, console: RunConsole, held: 
   const { timeouts, overrides } = plan.options;
   const changed: ChangedOptions = {
     timeouts,
+    programs: Object.fromEntries(programsOf(plan.options).map(({ option, argv }) => [option, argv])),
     consent:
       given?.event === 'override' && plan.accepted?.length
         ? { override: given.override, findings: plan.accepted }

@@ -1,13 +1,14 @@
-import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
+import { commandOfRun, heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
-import { CheckFailed, Interrupted, Locked } from '../../errors.js';
+import { CheckFailed, Interrupted, Locked, UsageError } from '../../errors.js';
 import { visible } from '../../format/visible.js';
-import { commandHere, commandInSh, commandToType } from '../../text/advice.js';
+import { commandHere, commandInSh, commandToType, lines } from '../../text/advice.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
 import { type Consent, lastOffer } from '../engine/consent.js';
 import type { Engine, RunConsole } from '../engine/engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
-import { lockedBy } from '../lock/run-lock.js';
+import { isPlanMissing, lockedBy } from '../lock/run-lock.js';
+import { runCommands } from '../progress/run-commands.js';
 import {
   newRunId,
   type RecordedRun,
@@ -17,8 +18,9 @@ import {
   withProgress,
 } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
+import { digestOf, programOptions, programsOf } from '../records/withheld-programs.js';
 import { refuseNewerNotes } from '../steps/application-notes.js';
-import { nothingChanged, withChangedOptions } from './changed-options.js';
+import { type ChangedOptions, nothingChanged, withChangedOptions } from './changed-options.js';
 import { claimWithLock, claimWithoutLock } from './status.js';
 import { withLocalPaths } from './this-system.js';
 
@@ -29,6 +31,8 @@ export interface ResumableRun {
   readonly plan: Plan;
   /** Describes the hooks and custom commands of a plan that does not come from the local journal. */
   readonly programs?: readonly string[];
+  /** The digests of the programs that the stored plan withholds. `plan` has those that were given again. */
+  readonly digests?: Plan['withheld'];
   /** Describes the local paths of another system that `plan` has replaced. */
   readonly moved?: readonly string[];
   /** What `resume --accept` accepts. `plan` includes it. */
@@ -67,39 +71,63 @@ export async function findResumableRun(
   const recorded = recordedRuns(stateDirectory).find(({ run }) => run === held.run);
   if (!takeOver && claimWithLock(held, recorded) !== 'ours') throw lockedBy(held);
   if (takeOver) await assertOwnerGone(console, spec, held);
-  const { plan, moved, consent } = updatePlan(
-    recorded?.plan ?? (await spec.lock.readPlan(console.cluster, held)),
-    recorded,
-    held,
-  );
+  const stored = recorded?.plan ?? (await spec.lock.readPlan(console.cluster, held));
+  const { plan, moved, consent } = updatePlan(stored, recorded, held);
   return {
     spec,
     run: held.run,
     plan,
     moved,
     consent,
-    ...(recorded === undefined && { programs: describePrograms(spec, plan) }),
+    digests: stored.withheld,
+    ...(recorded === undefined && { programs: describePrograms(spec, withLocalPaths(spec, stored).plan) }),
   };
 }
 
 function describePrograms({ programs }: OperationSpec, plan: Plan): readonly string[] {
-  const { hookBefore, hookAfter, commands } = plan.options;
-  const line = (option: string, argv: readonly string[] | undefined, where: string | undefined) =>
-    argv
-      ? [
-          visible(
-            `--${option}, on ${where === 'local' ? 'this machine' : 'the nodes'}: ${where === 'local' ? commandHere(argv) : commandInSh(argv)}`,
-          ),
-        ]
-      : [];
-  return [
-    ...line('hook-before', hookBefore?.argv, hookBefore?.where),
-    ...line('hook-after', hookAfter?.argv, hookAfter?.where),
-    ...(programs?.(plan) ?? []).flatMap(({ option, argv, where }) => line(option, argv, where)),
-    ...(['stage', 'stop', 'install', 'start', 'version'] as const).flatMap((name) =>
-      line(`${name}-command`, commands?.[name], commands?.where === 'node' ? 'node' : 'local'),
-    ),
-  ];
+  return [...programsOf(plan.options), ...(programs?.(plan) ?? [])].flatMap(({ option, argv, where }) =>
+    argv ? [describeProgram(option, argv, where)] : [],
+  );
+}
+
+const describeProgram = (option: string, argv: readonly string[], where: string | undefined): string =>
+  visible(
+    `--${option}, on ${where === 'local' ? `this machine: ${commandHere(argv)}` : `the nodes: ${commandInSh(argv)}`}`,
+  );
+
+/**
+ * Makes sure that the operator has given the withheld programs again, and asks if they differ. An abort runs no hook.
+ * Throws UsageError.
+ */
+export async function requirePrograms(
+  console: RunConsole,
+  { run, plan, digests }: ResumableRun,
+  action: 'resume' | 'abort',
+  { programs: given = {} }: ChangedOptions,
+): Promise<void> {
+  const programs = programsOf(plan.options);
+  const unplanned = Object.keys(given).find((name) => !programs.some(({ option }) => option === name));
+  if (unplanned !== undefined && !isPlanMissing(plan))
+    throw new UsageError(`run ${run} began without --${unplanned}`, {
+      hint: 'Repeat the command without that option.',
+    });
+  const missing = programOptions.filter(
+    (name) => plan.withheld?.[name] && (action === 'resume' || !name.startsWith('hook-')),
+  );
+  if (missing.length > 0) {
+    const command = runCommands(commandOfRun(plan.options), console.address)[action];
+    const options = missing.map((name) => `--${name}`);
+    throw new UsageError(`run ${run} began with ${options.join(', ')}, which a take-over must give again`, {
+      hint: `The cluster does not store these programs, because they may contain secrets. Nothing was changed.\nReplace PROGRAM in: ${command} --take-over ${options.map((option) => `${option} PROGRAM`).join(' ')}`,
+    });
+  }
+  const others = programs.filter((one) => digests?.[one.option] && digests[one.option] !== digestOf(one, run));
+  if (others.length === 0) return;
+  const list = others.map(({ option, argv, where }) => `  ${describeProgram(option, argv, where)}`);
+  if (
+    !(await console.confirm(lines(`Run ${run} began with other programs than these:`, ...list, 'Use these instead?')))
+  )
+    throw new UsageError('not confirmed, so nothing was changed');
 }
 
 /** Asks before a stored plan's programs run. Call it before inspecting a node, which runs the version command. */

@@ -14,7 +14,13 @@ import type { Plan } from '../records/plan.js';
 import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
 import { announceStart, execute, giveLockBack } from './execute.js';
 import { lockMachine } from './lock-machine.js';
-import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.js';
+import {
+  confirmPrograms,
+  findResumableRun,
+  notePrograms,
+  type ResumableRun,
+  requirePrograms,
+} from './resumable-run.js';
 import { folderVerdicts, programVerdicts } from './this-system.js';
 
 /**
@@ -33,6 +39,7 @@ export async function resumeRun(
   try {
     const found = await findResumableRun(console, spec, takeOver, changed, adopted);
     assertPlanStored(found, takeOver);
+    await requirePrograms(console, found, 'resume', changed);
     // Its parts repeat the checks of the whole.
     if (found.plan.way !== undefined) {
       const recorded = recordedRuns(console.stateDirectory).find(({ run }) => run === found.run);

@@ -95,9 +95,7 @@ describe('a hook, a file and a reboot', () => {
       const { code } = await scene.use('resume --take-over', {}, scene.other);
       expect(code, endedOf(scene)).toBe(0);
       expect(summaryOf(scene)).toEqual([done, done, done]);
-      expect(scene.world.story.join()).toContain(
-        'the stored plan has --hook-stopped, on the nodes: apt-get -y upgrade',
-      );
+      expect(scene.world.story.join()).toContain('the stored plan has --reboot, on the nodes: systemctl reboot');
     },
   );
 

@@ -8,8 +8,9 @@ import type { RunConsole } from '../../../src/runs/engine/engine.js';
 import type { OperationSpec } from '../../../src/runs/engine/operation-spec.js';
 import { withStoppedNode } from '../../../src/runs/lock/only-node.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
+import { programsOf } from '../../../src/runs/records/withheld-programs.js';
 import { abortRun } from '../../../src/runs/runner/abort-run.js';
-import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
+import { type ChangedOptions, nothingChanged } from '../../../src/runs/runner/changed-options.js';
 import { resumeRun } from '../../../src/runs/runner/resume-run.js';
 import { showPlan, startRun } from '../../../src/runs/runner/start-run.js';
 import { showStatus } from '../../../src/runs/runner/status.js';
@@ -69,9 +70,9 @@ async function act(typed: RunConsole, action: Action, options: RunOptions, chang
   const kind = options.kind === 'upgrade-via' ? await currentUpgradeKind(console) : options.kind;
   if (action === 'status') return showStatus(console, specOf(kind), false);
   const takeOver = action.endsWith('--take-over');
-  return action.startsWith('resume')
-    ? resumeRun(console, specOf(kind), takeOver, changed)
-    : abortRun(console, specOf(kind), takeOver, changed);
+  const programs = Object.fromEntries(programsOf(options).map(({ option, argv }) => [option, argv]));
+  const given = { ...nothingChanged, ...(takeOver && { programs }), ...changed };
+  return (action.startsWith('resume') ? resumeRun : abortRun)(console, specOf(kind), takeOver, given);
 }
 
 async function ended(

@@ -8,7 +8,12 @@ import type { Plan } from '../../../src/runs/records/plan.js';
 import { handClock, membersWith } from '../../operations/parameter-store.js';
 
 const names = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
-const plan = { cluster: 'prod', members: names, baseline: { queues: ['/\0secret-name'] } } as unknown as Plan;
+const plan = {
+  cluster: 'prod',
+  members: names,
+  options: {},
+  baseline: { queues: ['/\0secret-name'] },
+} as unknown as Plan;
 const owner = { user: 'ops', host: 'bastion', pid: 4711 };
 const record = {
   run: 'r1',
@@ -28,7 +33,7 @@ it('records the owner and the operation; the plan is stored next to it, without 
   const lock = new RunLock(membersWith(store, names), record, handClock().clock);
   await lock.take(plan);
   expect(shown(store)).toMatchObject({ run: 'r1', owner, paused: false, target: '4.0.9' });
-  expect(store.get(planParameter)).toEqual({ version: 1, run: 'r1', cluster: 'prod', members: names });
+  expect(store.get(planParameter)).toEqual({ version: 1, run: 'r1', options: {}, cluster: 'prod', members: names });
 });
 
 it('is refused while another run has it, and names that run', async () => {
