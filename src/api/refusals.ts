@@ -165,3 +165,12 @@ export function checkDeletableName(kind: string, name: string): void {
 }
 
 export const hasLineBreak = (name: string): boolean => /[\r\n]/.test(name);
+
+export async function unlessNotFound<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof NotFound) return undefined;
+    throw error;
+  }
+}

@@ -118,6 +118,8 @@ export type Needs = { readonly plugin?: string } & (
       readonly tag: Tag;
       /** Its first request needs a lower tag, so the server's refusal would not name `tag`. */
       readonly readsFirst?: true;
+      /** The permission that the login needs for the queue in the first argument. */
+      readonly queuePermission?: 'configure' | 'read';
     }
   /** A whole-cluster command, with its own lines for help in order of use. It has no `tag` if it uses no HTTP. */
   | { readonly via: 'cluster'; readonly tag?: Tag; readonly lines: readonly string[] }

@@ -13,10 +13,19 @@ type Context = CommandInstance['context'];
 export async function passLossGate(invocation: Invocation, instance: CommandInstance, httpError?: unknown) {
   const { context } = instance;
   const { flags, onTerminal, confirm, note } = context;
-  await acceptSideEffects(invocation, context, async () => (await instance.sideEffects?.(httpError)) ?? []);
+  // A sudoers line may allow the command, but not the eval that judges it.
+  const unknown = (error: unknown): readonly Loss[] => {
+    if (httpError === undefined || !(error instanceof CheckFailed)) throw error;
+    return [{ object: 'existing queues', effect: `the effect on them is unknown, because ${error.message}` }];
+  };
+  await acceptSideEffects(
+    invocation,
+    context,
+    async () => (await instance.sideEffects?.(httpError).catch(unknown)) ?? [],
+  );
   // Stdout must be a terminal too: a script that was started from one usually reads it.
   if (actsAsTool(invocation) || !(flags['dry-run'] || (onTerminal && !flags.yes))) return;
-  const named = (await instance.namedLosses?.(httpError)) ?? [];
+  const named = (await instance.namedLosses?.(httpError).catch(unknown)) ?? [];
   if (named.length === 0) return;
   const text = ['This command deletes messages for good:', ...describe(named, flags['dry-run'])].join('\n');
   if (flags['dry-run']) note(text);

@@ -168,6 +168,7 @@ export class Run {
       const reason = this.#fallbackReason(error);
       if (reason === undefined) throw await withOldVersionHint(error, node);
       rejectListOptions(this.#listOptions, reason);
+      await this.#refuseLentRights(error);
       if (!reasons.has(reason)) terminal.note(toolNotice(command.tool, reason));
       reasons.add(reason);
       return instance.fallback();
@@ -268,6 +269,7 @@ export class Run {
   async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
     const { command, cluster, settings, plan, terminal } = this.#invocation;
     rejectListOptions(this.#listOptions, reason);
+    await this.#refuseLentRights(httpError);
     terminal.note(toolNotice(command.tool, reason));
     const first = node ?? (await cluster.answering());
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
@@ -290,6 +292,20 @@ export class Run {
       }
     }
     throw combineFailures(httpError, failures);
+  }
+
+  async #refuseLentRights(httpError: unknown): Promise<void> {
+    const { command, name, input, cluster, settings } = this.#invocation;
+    if (command.needs.via !== 'http' || onlyReads(this.#invocation) || !settings.nodes[0].api.credentialsGiven) return;
+    const { tag, queuePermission: permission } = command.needs;
+    const [vhost, first] = [String(input.flags.vhost), String(Object.values(input.args)[0])];
+    const change = {
+      command: name,
+      tag,
+      queue: permission && { vhost, name: first, permission },
+      isRisky: command.risky,
+    };
+    await (await import('../cluster/lent-rights.js')).refuseLentRights(cluster, change, httpError);
   }
 
   #instance(node: Node | undefined, toolNode = node): CommandInstance {

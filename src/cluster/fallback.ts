@@ -27,7 +27,7 @@ export async function fallBackIfDisconnected<T>(answer: Promise<T>): Promise<T> 
 /**
  * Throws NotOverHttp if HTTP refuses an administrator something that rabbitmqctl, which checks no permissions, can do:
  * a queue or shovel in a virtual host without permissions, or another connection's exclusive queue. Other users get the
- * refusal: the node tool must not bypass it.
+ * refusal: the node tool must not bypass it. `lent-rights.ts` also keeps it from deleting messages.
  */
 export async function fallBackIfForbidden<T>(api: ManagementApi, request: Promise<T>): Promise<T> {
   try {

@@ -86,7 +86,7 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
         .map((binding): Match => {
           const ends = endsOf(vhost, binding);
           const change = () => unbind(api, ends, binding.properties_key ?? '~');
-          return { shown: describeBinding(binding), row: rowOf(binding), change };
+          return { name: binding.routing_key ?? '', shown: describeBinding(binding), row: rowOf(binding), change };
         });
       return changeMatches(this.context, { verb: 'Delete', kind: ['binding', 'bindings'], columns }, matches);
     }

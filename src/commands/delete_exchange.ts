@@ -60,6 +60,7 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
     const found = names.filter((name) => !/^(?:$|amq\.)/.test(name) && flags.pattern?.test(name));
     const matches = found.map(
       (name): Match => ({
+        name,
         shown: JSON.stringify(name),
         row: [name],
         change: () => deleteExchange(api, flags.vhost, name),

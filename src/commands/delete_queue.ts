@@ -1,19 +1,24 @@
-import { deleteQueue, getQueue, getQueueCounts } from '../api/queues.js';
-import { hasLineBreak, mapNotFound } from '../api/refusals.js';
+import { deleteQueue, getQueue, getQueueCounts, type Queue } from '../api/queues.js';
+import { hasLineBreak, mapNotFound, unlessNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
 import { fallbackReason } from '../cli/node-tool.js';
+import { invokedTool } from '../cli/program.js';
 import { requireNameOrPattern } from '../cli/support/change-matches.js';
+import { leftBehindByNode, namedMessages } from '../cli/support/deletion-losses.js';
 import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { requireQueueGone } from '../cli/support/explain-errors.js';
-import { deleteMatchingQueues, warnOfMissingReplicas } from '../cli/support/matching-queues.js';
+import { deleteMatchingQueues } from '../cli/support/matching-queues.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { CheckFailed, DataError, NotFound, NotOverHttp, UsageError } from '../errors.js';
+import { asUnknown, CheckFailed, DataError, NotFound, NotOverHttp, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
+import { askQueues } from '../queues/ask-queues.js';
+import type { Loss } from '../queues/loss.js';
 import { countQuestion } from '../queues/message-counts.js';
+import { replicasLeftBehind } from '../queues/missing-replicas.js';
 import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 
@@ -21,19 +26,20 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   static override readonly section = 'queues';
   static override summary = 'Deletes a queue with its messages, or all queues that match a pattern';
   static override description =
-    "The messages cannot be brought back. Consumers are cancelled, and the queue's bindings are deleted. --if-empty counts only ready messages: it does not protect unacknowledged ones. `describe-queue` shows the messages and consumers, and --pattern with --dry-run lists the matches.";
+    "The messages cannot be brought back. Consumers are cancelled, and the queue's bindings are deleted. On a terminal, the command shows the number of messages and asks; --dry-run only shows it. A quorum queue or stream is not deleted while a node with a replica is away.";
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'management', queuePermission: 'configure' };
   static override risky = true;
   static override args = { queue_name: optional(text('name of the queue')) };
   static override flags = {
     vhost,
-    'if-empty': flag('only if the queue has no ready messages; not for quorum queues', 'e'),
+    'if-empty': flag('only if the queue has no ready or unacknowledged messages; not for quorum queues', 'e'),
     'if-unused': flag('only if the queue has no consumers; not for quorum queues', 'u'),
     force: flag('also delete protected and internal queues (RabbitMQ 4.1 or later)'),
     pattern: rabbitctlOnly({ ...pattern, description: 'regular expression for queue names' }),
     ...ifExists('queue'),
+    ...allowMessageLoss,
   };
   static override examples = [
     'rabbitctl delete_queue -p shop orders',
@@ -58,6 +64,22 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     return `Deleting queue '${args.queue_name}' on vhost '${flags.vhost}' ${conditions.join('and ')}...`;
   }
 
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const [{ queue_name: queue }, { vhost }] = [this.args, this.flags];
+    if (queue === undefined) return [];
+    if (httpError !== undefined) return leftBehindByNode(this.context, { vhost, queue }, httpError);
+    const found = await unlessNotFound(this.#getQueue());
+    return found === undefined ? [] : replicasLeftBehind(this.cluster.api, vhost, [found]);
+  }
+
+  override async namedLosses(httpError?: unknown): Promise<readonly Loss[]> {
+    const [{ queue_name: queue }, { flags }] = [this.args, this];
+    if (queue === undefined) return [];
+    const losses = await namedMessages(this.context, { vhost: flags.vhost, queue }, httpError);
+    if (losses === undefined && flags['dry-run'] && !flags['if-exists']) throw notFound();
+    return flags['if-empty'] ? [] : (losses ?? []);
+  }
+
   async run(): Promise<Result> {
     if (this.flags.pattern !== undefined) return deleteMatchingQueues(this.context, this.flags.pattern);
     try {
@@ -65,16 +87,20 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     } catch (error) {
       const fallsBack = fallbackReason(error, DeleteQueue, this.settings.apiOnly.value) !== undefined;
       if (fallsBack && this.#conditions !== '') await this.#checkOnNode(error);
-      if (fallsBack) await this.#warnOnce();
       throw error;
     }
   }
 
-  #warning: Promise<void> | undefined;
+  #queue: Promise<Queue> | undefined;
 
-  #warnOnce(): Promise<void> {
-    this.#warning ??= warnOfMissingReplicas(this.context, [this.args.queue_name ?? '']);
-    return this.#warning;
+  /** Throws NotFound, and NotOverHttp if only the node tool can address the queue. */
+  async #getQueue(): Promise<Queue> {
+    const { api } = this.cluster;
+    const { queue_name: name = '' } = this.args;
+    if (hasLineBreak(name))
+      throw new NotOverHttp('HTTP would drop the line break from the name and delete a different queue');
+    this.#queue ??= fallBackIfForbidden(api, getQueue(api, this.flags.vhost, name));
+    return this.#queue;
   }
 
   /** The given conditions as options, for messages. */
@@ -86,30 +112,22 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 
   async #deleteOverHttp(): Promise<Result> {
-    const { settings, flags, outputFormat, note } = this.context;
+    const { settings, flags, outputFormat } = this.context;
     const { api } = this.cluster;
     const { queue_name: name = '' } = this.args;
     const { vhost, force, 'if-empty': ifEmpty, 'if-unused': ifUnused } = flags;
     if (force) throw new NotOverHttp('HTTP cannot delete protected queues');
-    if (hasLineBreak(name))
-      throw new NotOverHttp('HTTP would drop the line break from the name and delete a different queue');
-    const queue = await mapNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)), notFound);
+    const queue = await mapNotFound(this.#getQueue(), notFound);
     if (queue.type === 'stream' && this.#conditions !== '') {
       const reason = `stream "${name}" was not deleted: HTTP has no current counts for ${this.#conditions}`;
       if (settings.apiOnly.value) throw new NotOverHttp(reason);
       await this.#checkOnNode(new CheckFailed(reason));
     }
-    if (queue.type === 'quorum') {
-      if (this.#conditions !== '') throw this.#quorumRefusal();
-      const reason = 'HTTP does not report the current message count of a quorum queue';
-      if (!settings.apiOnly.value) throw new NotOverHttp(reason);
-      note(`${reason}: the count is a few seconds old.`);
-    }
-    await this.#warnOnce();
+    if (queue.type === 'quorum' && this.#conditions !== '') throw this.#quorumRefusal();
     // Fetch the version first, so that a failed lookup cannot make a completed deletion look failed.
-    const { rabbitmq } = await this.version();
-    const messages =
-      queue.type === 'stream' ? 0 : (queue.messages_ready ?? (await getQueueCounts(api, vhost, name)).messages_ready);
+    const [{ rabbitmq }, counts] = await Promise.all([this.version(), this.#count(queue)]);
+    const messages = counts.messages_ready;
+    if (!messages) this.#keepUnacknowledged(counts.messages_unacknowledged);
     try {
       await mapNotFound(fallBackIfForbidden(api, deleteQueue(api, vhost, name, { ifEmpty, ifUnused })), notFound);
     } catch (error) {
@@ -125,6 +143,30 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     return value(outputFormat === 'json' ? { message: done } : done);
   }
 
+  async #count(queue: Queue): Promise<Queue> {
+    const { cluster, settings, flags, args, note } = this.context;
+    if (queue.type === 'stream') return { messages_ready: 0 };
+    if (queue.type === 'quorum') {
+      const question = 'fun(Q) -> integer_to_list(element(2, rabbit_quorum_queue:stat(Q))) end';
+      const ask = async () => (await askQueues(await cluster.answering(), [queue], question))(queue)?.[0];
+      const ready = settings.apiOnly.value ? undefined : await ask().catch(asUnknown);
+      if (ready !== undefined) return { messages_ready: Number(ready) };
+      note('HTTP does not report the current message count of a quorum queue: the count is a few seconds old.');
+    }
+    return queue.messages_ready === undefined ? getQueueCounts(cluster.api, flags.vhost, args.queue_name ?? '') : queue;
+  }
+
+  /** The broker's own check counts only ready messages. A queue without a count is down, and the broker keeps that. */
+  #keepUnacknowledged(count: number | undefined): void {
+    if (!count || !this.flags['if-empty'] || invokedTool() !== undefined) return;
+    const reason = `its consumers hold ${counted(count, 'unacknowledged message')}`;
+    const wait = commandToType('await-queue', [this.args.queue_name ?? ''], { vhost: this.flags.vhost, empty: true });
+    throw new DataError(`queue "${this.args.queue_name}" was not deleted: ${reason}`, {
+      hint: `To delete it anyway, omit --if-empty. To wait until it is empty: ${wait}`,
+      exitCode: 64,
+    });
+  }
+
   /** The broker ignores the conditions for a stream. For a quorum queue, the node tool deletes nothing and exits with 0. */
   async #checkOnNode(httpError: unknown): Promise<void> {
     const { args, flags } = this;
@@ -135,6 +177,7 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
             rabbit_stream_queue ->
               {stream, {messages, catch list_to_integer(lists:flatten((${countQuestion})(Found)))},
                 catch rabbit_stream_queue:info(Found, [consumers])};
+            rabbit_classic_queue -> {classic, catch rabbit_amqqueue:info(Found, [messages_ready, messages_unacknowledged])};
             Type -> Type
           end;
         {error, not_found} -> missing
@@ -142,6 +185,10 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
     const answer = await evaluateOnAnyNode(this.context, { expression, httpError });
     if (/^rabbit_quorum_queue$/m.test(answer)) throw this.#quorumRefusal();
     if (/^(missing|rabbit_\w+)$/m.test(answer)) return;
+    if (answer.startsWith('{classic')) {
+      const [ready, held] = [...answer.matchAll(/\{messages_\w+,\s*(\d+)\}/g)].map(([, count]) => Number(count));
+      return ready ? undefined : this.#keepUnacknowledged(held);
+    }
     for (const noun of [...(flags['if-empty'] ? ['message'] : []), ...(flags['if-unused'] ? ['consumer'] : [])]) {
       const count = new RegExp(`\\{${noun}s,\\s*(\\d+)\\}`).exec(answer)?.[1];
       if (count === '0') continue;
@@ -171,4 +218,4 @@ export default class DeleteQueue extends BaseCommand<typeof DeleteQueue> {
   }
 }
 
-const notFound = (cause: Error): DataError => new DataError('Queue not found', { exitCode: 64, cause });
+const notFound = (cause?: Error): DataError => new DataError('Queue not found', { exitCode: 64, cause });

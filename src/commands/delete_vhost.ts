@@ -1,25 +1,26 @@
 import { ApiRefused } from '../api/errors.js';
-import { listNodes } from '../api/nodes.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
+import { mapNotFound, noSuchVhost, unlessNotFound } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
 import { deleteVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
 import { changeMatches, Kept, type Match, requireNameOrPattern, skipped } from '../cli/support/change-matches.js';
+import { leftBehindByNode, namedMessages } from '../cli/support/deletion-losses.js';
 import { countQueues } from '../cli/support/matching-queues.js';
-import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
+import { DataError, NotFound } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import { messagesText } from '../queues/message-counts.js';
-import { commandToType } from '../text/advice.js';
+import { copiesLeftBehind } from '../queues/missing-replicas.js';
 
 export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override readonly section = 'virtual_hosts';
   static override summary = 'Deletes a virtual host with everything in it, or all that match a pattern';
   static override description =
-    'All its clients are disconnected, and its messages cannot be brought back. `list_queues -p VHOST` shows what it holds, and `export_definitions` saves its definitions. --pattern with --dry-run lists the matches.';
+    'All its clients are disconnected, and its messages cannot be brought back. On a terminal, the command shows the queues that have messages and asks; --dry-run only shows them. `export_definitions` saves the definitions. A virtual host is not deleted while a node with one of its queues is away.';
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
   static override needs: Needs = { via: 'http', tag: 'administrator' };
@@ -32,6 +33,7 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
       description: 'regular expression for names of virtual hosts; / never matches',
     }),
     ...ifExists('vhost'),
+    ...allowMessageLoss,
   };
   static override examples = ['rabbitctl delete_vhost shop', "rabbitctl delete_vhost --pattern '^test-' --dry-run"];
 
@@ -41,6 +43,21 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
 
   override banner(): Banner {
     return this.args.vhost === undefined ? undefined : `Deleting vhost "${this.args.vhost}" ...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { vhost } = this.args;
+    if (vhost === undefined) return [];
+    if (httpError !== undefined) return leftBehindByNode(this.context, { vhost }, httpError);
+    return (await unlessNotFound(copiesLeftBehind(this.cluster.api, [vhost]))) ?? [];
+  }
+
+  override async namedLosses(httpError?: unknown): Promise<readonly Loss[]> {
+    const [{ vhost }, { flags }] = [this.args, this];
+    if (vhost === undefined) return [];
+    const losses = await namedMessages(this.context, { vhost }, httpError);
+    if (losses === undefined && flags['dry-run'] && !flags['if-exists']) throw noSuchVhost(vhost)(new NotFound(vhost));
+    return losses ?? [];
   }
 
   async run(): Promise<Result> {
@@ -59,7 +76,6 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
         cause: error,
       });
     }
-    await this.#warnOfDownMembers(() => this.#downMembers());
     return nothing;
   }
 
@@ -73,74 +89,27 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
       else names.add(name);
     }
     const queues = names.size === 0 ? [] : await countQueues(this.context, { only: ({ vhost }) => names.has(vhost) });
-    let hasDeleted = false;
     const matches = [...names].map((name = ''): Match => {
       const counts = queues.filter(({ vhost }) => vhost === name).map(({ messages }) => messages);
       const messages = counts.every((count) => count !== undefined) ? counts.reduce((a, b) => a + b, 0) : undefined;
-      const change = async () => {
-        await deleteVhost(cluster.api, name).catch((error: unknown) => {
+      const change = () =>
+        deleteVhost(cluster.api, name).catch((error: unknown) => {
           throw isProtection(error) ? new Kept(isProtected) : error;
         });
-        hasDeleted = true;
-      };
       const detail = `${counted(counts.length, 'queue')}, ${messagesText(messages)}`;
-      return { shown: JSON.stringify(name), detail, row: [name, counts.length, messages ?? null], change };
+      return { name, shown: JSON.stringify(name), detail, row: [name, counts.length, messages ?? null], change };
     });
-    const result = await changeMatches(
+    await this.context.acceptSideEffects(() =>
+      copiesLeftBehind(
+        cluster.api,
+        matches.map(({ name }) => name),
+      ),
+    );
+    return changeMatches(
       this.context,
       { verb: 'Delete', kind: ['virtual host', 'virtual hosts'], columns: ['name', 'queues', 'messages'], atOnce: 1 },
       matches,
     );
-    if (hasDeleted) await this.#warnOfDownMembers(() => this.#downMembers());
-    return result;
-  }
-
-  async #downMembers(): Promise<readonly string[]> {
-    const nodes = await listNodes(this.cluster.api, ['name', 'running']);
-    return nodes.flatMap(({ name = '', running }) => (running ? [] : [name]));
-  }
-
-  override fallback(): Result {
-    const tool = this.nodeTool();
-    return {
-      ...tool,
-      start: async (sink) => {
-        const code = await tool.start(sink);
-        if (code === 0) await this.#warnOfDownMembers(() => this.#downMembersByTool());
-        return code;
-      },
-    };
-  }
-
-  async #downMembersByTool(): Promise<readonly string[]> {
-    const chunks: Uint8Array[] = [];
-    const tool = this.nodeTool({ command: 'cluster_status', forward: ['--formatter', 'json'] });
-    await tool.start((stream, chunk) => void (stream === 'stdout' && chunks.push(chunk)));
-    const status = Buffer.concat(chunks).toString();
-    const names = (kind: string): readonly string[] =>
-      new RegExp(`"${kind}_nodes":\\[(.*?)\\]`).exec(status)?.[1]?.match(/[^",]+/g) ?? [];
-    const running = names('running');
-    if (running.length === 0) throw new CheckFailed('the node tool did not list the members');
-    return [...names('disk'), ...names('ram')].filter((name) => !running.includes(name));
-  }
-
-  /** The deletion has succeeded, so a failed lookup is only a warning. */
-  async #warnOfDownMembers(find: () => Promise<readonly string[]>): Promise<void> {
-    const { args, note } = this.context;
-    const subject = args.vhost === undefined ? 'one of these virtual hosts' : `virtual host "${args.vhost}"`;
-    try {
-      const down = await find();
-      if (down.length === 0) return;
-      note(
-        `Warning: ${down.join(', ')} ${down.length === 1 ? 'is' : 'are'} down. Queues and messages there may return if ${subject} is added again.`,
-      );
-      note(
-        `  After adding it again, look for them: ${commandToType('list_queues', [], { vhost: args.vhost ?? 'VHOST' })}`,
-      );
-    } catch (error) {
-      if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-      note(`Warning: the virtual host is deleted, but the check for members that are down failed: ${error.message}`);
-    }
   }
 }
 

@@ -1,11 +1,12 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
+import { unlessNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, option, text, vhost } from '../cli/flags/input.js';
 import { noSuchQueue } from '../cli/support/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { NotFound, UsageError } from '../errors.js';
+import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import { policiesThatMatch, policyJson, policyTermRows } from '../queues/policies.js';
@@ -64,13 +65,4 @@ export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPolici
 async function findQueue(api: ManagementApi, vhost: string, name: string): Promise<Queue | undefined> {
   if (name === '') return undefined;
   return unlessNotFound(fallBackIfForbidden(api, getQueue(api, vhost, name)));
-}
-
-async function unlessNotFound<T>(request: Promise<T>): Promise<T | undefined> {
-  try {
-    return await request;
-  } catch (error) {
-    if (error instanceof NotFound) return undefined;
-    throw error;
-  }
 }

@@ -5,19 +5,21 @@ import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
 import { requireNameOrPattern } from '../cli/support/change-matches.js';
+import { namedMessages } from '../cli/support/deletion-losses.js';
 import { noSuchQueue, requireQueueGone } from '../cli/support/explain-errors.js';
 import { purgeMatchingQueues } from '../cli/support/matching-queues.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override readonly section = 'queues';
   static override summary = 'Removes all ready messages from a queue, or from all queues that match a pattern';
   static override description =
-    'The messages cannot be brought back. Clients stay connected, and unacknowledged messages stay. A quorum queue also drops its delayed messages and waiting dead letters. `describe-queue` shows how many messages there are, and `dump-messages` saves them to a file. --pattern with --dry-run lists the matches.';
+    'The messages cannot be brought back. Clients stay connected, and unacknowledged messages stay. A quorum queue also drops its delayed messages and waiting dead letters. On a terminal, the command shows the number of messages and asks. --dry-run only shows it, and `dump-messages` saves the messages to a file.';
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'management', queuePermission: 'read' };
   static override hasData = false;
   static override risky = true;
   static override args = { queue: optional(text('name of the queue')) };
@@ -38,6 +40,15 @@ export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   override banner(): Banner {
     if (this.args.queue === undefined) return undefined;
     return `Purging queue '${this.args.queue}' in vhost '${this.flags.vhost}' ...`;
+  }
+
+  override async namedLosses(httpError?: unknown): Promise<readonly Loss[]> {
+    const [{ queue }, { vhost }] = [this.args, this.flags];
+    if (queue === undefined) return [];
+    const losses = await namedMessages(this.context, { vhost, queue }, httpError);
+    if (losses === undefined && this.flags['dry-run'] && !this.flags['if-exists'])
+      throw noSuchQueue(queue, vhost, (await this.version()).rabbitmq);
+    return losses ?? [];
   }
 
   async run(): Promise<Result> {

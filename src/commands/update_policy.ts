@@ -64,6 +64,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
     const cell = (values: object) => (outputFormat === 'text' ? printJson(values) : (values as Match['row'][number]));
     const matches = updates.map(
       ({ vhost, name, shown, before, after, apply }): Match => ({
+        name,
         shown,
         detail: `${printJson(before)} → ${printJson(after)}`,
         change: apply,

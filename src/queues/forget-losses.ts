@@ -5,7 +5,6 @@ import type { ToolNode } from './ask-queues.js';
 export interface QueueLoss {
   readonly vhost: string;
   readonly name: string;
-  readonly type: string;
   readonly loses: 'copy' | 'majority';
 }
 
@@ -25,11 +24,10 @@ export async function readForgetLosses(node: ToolNode, member: string): Promise<
   const { code, stdout } = await node.tool('rabbitmqctl', words, { quiet: true, deadline: 120_000 });
   if (code !== 0 || !/^losses_listed$/m.test(stdout))
     throw new CheckFailed(`the node tool could not list the queues on ${node.name} (code ${code})`);
-  const queues = [...stdout.matchAll(/^loses (copy|majority) rabbit_(\w+)_queue (\S+) (\S*)$/gm)].map(
-    ([, loses, type = '', vhost = '', name = '']): QueueLoss => ({
+  const queues = [...stdout.matchAll(/^loses (copy|majority) \w+ (\S+) (\S*)$/gm)].map(
+    ([, loses, vhost = '', name = '']): QueueLoss => ({
       vhost: decode(vhost),
       name: decode(name),
-      type,
       loses: loses === 'copy' ? 'copy' : 'majority',
     }),
   );

@@ -7,3 +7,5 @@ export interface Loss {
   /** How to avoid the loss, in full sentences. Equal texts are printed once. */
   readonly avoid?: string | undefined;
 }
+
+export const queueObject = (vhost: string, name: string): string => `queue "${name}" in virtual host "${vhost}"`;

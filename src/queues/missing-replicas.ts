@@ -1,44 +1,68 @@
 import type { ManagementApi } from '../api/management-api.js';
-import { listQueueRecords, type Queue } from '../api/queues.js';
-import { readMemberStates } from '../cluster/member-states.js';
+import { listDownQueues, listQueueRecords, listQueues, type Queue } from '../api/queues.js';
+import { mapSideBySide } from '../async/side-by-side.js';
+import { readMemberView } from '../cluster/member-states.js';
 import { asUnknown } from '../errors.js';
-import { counted } from '../format/prose.js';
 import { commandToType } from '../text/advice.js';
+import { type Loss, queueObject } from './loss.js';
+import { lacksReplicas } from './queue-replicas.js';
 
-/**
- * Warns before a deletion that a node would miss. Its replica keeps the name and the longer log, so it can win the
- * election of a new queue. If the server does not tell, the warning says that. Throws only Interrupted.
- */
-export async function checkDeletion(
+// A node that is away misses a deletion. Its replica keeps the name and the longer log, so it can win the election of a
+// new queue. The files of a classic queue return if the whole virtual host is deleted and added again.
+
+/** The losses of deleting these queues, of which the name and the type suffice. Throws API errors. */
+export async function replicasLeftBehind(
   api: ManagementApi,
   vhost: string,
-  names: readonly string[],
-): Promise<readonly { readonly level: 'warning'; readonly problem: string; readonly advice: string }[]> {
-  const [records, states] = await Promise.all([
-    listQueueRecords(api, vhost, ['type', 'members', 'online']).catch(asUnknown),
-    readMemberStates(api),
-  ]);
-  const warning = (problem: string) => {
-    const advice = `Declare a deleted queue again only when every node is back in the cluster, or use another name. Check: ${commandToType('health')}`;
-    return [{ level: 'warning', problem, advice } as const];
-  };
-  const danger = 'A replica that returns can overwrite a new queue of the same name, with its messages';
-  if (states?.split?.length) return warning(`a partition has split off ${states.split.join(', ')}. ${danger}`);
+  queues: readonly Queue[],
+): Promise<readonly Loss[]> {
+  const replicated = queues.filter(({ type }) => type === 'quorum' || type === 'stream');
+  if (replicated.length === 0) return [];
+  const away = await readAway(api);
+  if (away?.length === 0) return [];
+  const names = new Set(replicated.map(({ name }) => name));
+  // Before 3.13, only the statistics have the replicas.
+  const listed = replicated.some(lacksReplicas)
+    ? await listQueues(api, vhost, ['type', 'members', 'online'])
+    : replicated;
+  return listed.flatMap(({ name = '', members, online }) => {
+    const offline = Array.isArray(online) ? members?.filter((node) => !online.includes(node)) : undefined;
+    const missing = away?.filter((node) => !Array.isArray(members) || members.includes(node)) ?? offline;
+    return names.has(name) ? copyLeftBehind(vhost, name, missing) : [];
+  });
+}
 
-  // Before 3.13, a record may lack the replicas. Then every missing member may have one.
-  const missingOf = ({ members, online }: Queue) =>
-    Array.isArray(members) && Array.isArray(online)
-      ? members.filter((node) => !online.includes(node))
-      : states?.missing.filter((node) => members?.includes(node) ?? true);
-  const wanted = new Set<string | undefined>(names);
-  const replicated = records?.filter(({ name, type }) => wanted.has(name) && (type === 'quorum' || type === 'stream'));
-  if (replicated === undefined || replicated.some((queue) => missingOf(queue) === undefined))
-    return warning(`HTTP does not show whether a replica is missing. ${danger}`);
-  const exposed = replicated.filter((queue) => missingOf(queue)?.length);
-  if (exposed[0] === undefined) return [];
-  const nodes = [...new Set(exposed.flatMap((queue) => missingOf(queue) ?? []))].toSorted();
-  const others = exposed.length > 1 ? ` and of ${counted(exposed.length - 1, 'other')}` : '';
-  return warning(
-    `a replica of queue ${JSON.stringify(exposed[0].name)}${others} is missing on ${nodes.join(', ')}. ${danger}`,
-  );
+/** The losses of deleting these virtual hosts. Throws API errors. */
+export async function copiesLeftBehind(api: ManagementApi, vhosts: readonly string[]): Promise<readonly Loss[]> {
+  const away = vhosts.length === 0 ? [] : await readAway(api);
+  if (away?.length === 0) return [];
+  const columns = ['type', 'node', 'members'];
+  const losses = await mapSideBySide(vhosts, async (vhost) => {
+    const lists = await Promise.all([listDownQueues(api, vhost, columns), listQueueRecords(api, vhost, columns)]);
+    return [...new Map(lists.flat().map((queue) => [queue.name ?? '', queue]))].flatMap(([name, queue]) => {
+      const places = queue.type === 'classic' && queue.node ? [queue.node] : queue.members;
+      const missing = away?.filter((node) => !Array.isArray(places) || places.includes(node));
+      return copyLeftBehind(vhost, name, missing);
+    });
+  });
+  return losses.flat();
+}
+
+/** `nodes` are the members that have a copy of the queue and are away; undefined if that is unknown. */
+export function copyLeftBehind(vhost: string, name: string, nodes: readonly string[] | undefined): readonly Loss[] {
+  if (nodes?.length === 0) return [];
+  const cause = nodes ? `its copy on ${nodes.join(', ')} is out of reach` : 'it is unknown whether all its nodes run';
+  return [
+    {
+      object: queueObject(vhost, name),
+      effect: `${cause}. The deleted messages can return later, and replace those of a new queue of the same name`,
+      avoid: `Wait until every node is back in the cluster, or remove a node that is lost for good. To see the nodes: ${commandToType('health')}`,
+    },
+  ];
+}
+
+/** The members that are down or in another partition. Undefined without the tag monitoring, or without an answer. */
+async function readAway(api: ManagementApi): Promise<readonly string[] | undefined> {
+  const view = await readMemberView(api, { deadline: 30_000 }).catch(asUnknown);
+  return view && [...view.missing, ...(view.split ?? [])];
 }

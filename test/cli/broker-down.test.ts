@@ -31,7 +31,7 @@ describe('a broker that is down', () => {
 
   it('does not fail over a write, because the broker may have died during it', async () => {
     const { config, two } = twoOwnTools(down, {});
-    const { code, stderr } = await run(['--config', config, 'delete_vhost', 'shop']);
+    const { code, stderr } = await run(['--config', config, 'add_vhost', 'shop']);
     expect(code).toBe(69);
     expect(stderr).toContain("unable to perform an operation on node 'rabbit@mq1'");
     expect(two.calls()).toEqual([]);

@@ -141,7 +141,7 @@ describe('--if-exists', () => {
 
   it('passes on any other refusal, whatever the object is called', async () => {
     const stderr = "Error:\nqueue 'not_found' is in use\n";
-    const ran = await byTool({ code: 69, stderr }, 'delete_queue not_found --if-exists');
+    const ran = await byTool({ code: 69, stderr }, 'purge_queue not_found --if-exists');
     expect(ran).toMatchObject({ code: 69, stderr: expect.stringContaining(stderr) });
   });
 });

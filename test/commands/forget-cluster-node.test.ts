@@ -1,5 +1,7 @@
 import { beforeEach, expect, it, vi } from 'vitest';
+import type { CommandInstance } from '../../src/cli/command.js';
 import type { NodeToolOptions } from '../../src/cli/context.js';
+import { acceptSideEffects } from '../../src/cli/loss-gate.js';
 import { invokedTool } from '../../src/cli/program.js';
 import ForgetClusterNode from '../../src/commands/forget_cluster_node.js';
 import { CheckFailed, Unavailable, UsageError } from '../../src/errors.js';
@@ -7,6 +9,7 @@ import { fakeApi, instanceOf } from './fakes.js';
 
 vi.mock('../../src/cli/program.js', async (original) => ({ ...(await original<object>()), invokedTool: vi.fn() }));
 vi.mock('../../src/cluster/discovery.js', () => ({
+  isRunningViaTool: async ({ runs }: { runs: boolean }) => runs,
   sortedMembersViaTool: (node: { members(): Promise<readonly string[]> }) => node.members(),
 }));
 beforeEach(() => void vi.mocked(invokedTool).mockReset());
@@ -15,6 +18,8 @@ const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 const all = [mq1, mq2, mq3];
 const loss = (name: string) => `loses copy rabbit_classic_queue ${btoa('/')} ${btoa(name)}\n`;
 
+const losing = `${loss('plain')}losses_listed\n`;
+
 interface Given {
   readonly member?: string;
   readonly flags?: object;
@@ -22,7 +27,6 @@ interface Given {
   readonly nodeGiven?: boolean;
   /** The answer on a terminal. Without one, the command runs in a script. */
   readonly agrees?: boolean;
-  readonly isPiped?: boolean;
   /** What a node lists as members, if not all. With an empty list, it is down. */
   readonly views?: Readonly<Record<string, readonly string[]>>;
   readonly evaluated?: string;
@@ -30,10 +34,11 @@ interface Given {
   readonly output?: string;
 }
 
-async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}losses_listed\n`, ...given }: Given) {
+async function forget({ member = mq3, views = {}, evaluated = 'losses_listed\n', ...given }: Given) {
   const seen = { reads: 0, asked: [] as unknown[], notes: [] as string[], questions: [] as string[] };
   const nodes = all.map((name) => ({
     name,
+    runs: !(given.flags && 'offline' in given.flags),
     members: async () => {
       seen.reads++;
       if (views[name]?.length === 0) throw new Unavailable('it is down');
@@ -41,7 +46,7 @@ async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}l
     },
     tool: async () => ({ code: 0, stdout: evaluated }),
   }));
-  const command = instanceOf(ForgetClusterNode, {
+  const command: CommandInstance = instanceOf(ForgetClusterNode, {
     args: { member },
     flags: { ...given.flags },
     settings: {
@@ -51,7 +56,8 @@ async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}l
     cluster: { name: 'prod', nodes, api: fakeApi({}), named: async () => [] },
     node: nodes[0],
     interactive: given.agrees !== undefined,
-    onTerminal: given.agrees !== undefined && !given.isPiped,
+    acceptSideEffects: (find: never): Promise<void> =>
+      acceptSideEffects({ input: { flags: command.context.flags } } as never, command.context, find),
     note: (line: string) => seen.notes.push(line),
     confirm: async (question: string) => seen.questions.push(question) > 0 && given.agrees,
     nodeTool: (options?: NodeToolOptions) => ({
@@ -70,10 +76,6 @@ async function forget({ member = mq3, views = {}, evaluated = `${loss('plain')}l
   return { ...seen, end };
 }
 
-it('asks nothing with -n if its output is captured', async () => {
-  expect(await forget({ nodeGiven: true, agrees: false, isPiped: true })).toMatchObject({ questions: [], end: 0 });
-});
-
 it.each([
   ['a node of another cluster', { views: { [mq1]: [mq1, 'rabbit@other'] } }],
   ['the member', { member: mq1 }],
@@ -89,35 +91,40 @@ it('names each node that does not answer', async () => {
   expect(end).toMatchObject({ hint: expect.stringMatching(/mq1: it is down\n.*mq2: it is down/) });
 });
 
-it('only calls the node tool with -n in a script, and through a link', async () => {
-  const plain = { reads: 0, asked: [mq1], notes: [], questions: [], end: 0 };
-  expect(await forget({ nodeGiven: true })).toEqual(plain);
+it('calls only the node tool through a link', async () => {
   vi.mocked(invokedTool).mockReturnValue('rabbitmqctl');
-  expect(await forget({ agrees: false })).toEqual(plain);
+  const plain = { reads: 0, asked: [mq1], notes: [], questions: [], end: 0 };
+  expect(await forget({ evaluated: losing, agrees: false })).toEqual(plain);
 });
 
-it('forgets on a terminal only after a yes', async () => {
-  const questions = [expect.stringMatching(/plain in \/ \(classic\).*Forget rabbit@mq3\?$/s)];
-  expect(await forget({ agrees: true })).toMatchObject({ questions, asked: [mq1] });
-  expect(await forget({ agrees: false })).toMatchObject({ questions, asked: [], end: expect.any(UsageError) });
-  const running = await forget({ agrees: true, evaluated: 'runs true\nlosses_listed\n' });
-  expect(running).toMatchObject({ questions: [], asked: [], end: expect.any(CheckFailed) });
+it('loses a queue only after a yes on a terminal, or with the option', async () => {
+  const questions = [expect.stringMatching(/"plain".*only copy is on rabbit@mq3.*Accept these losses\?$/s)];
+  const lose = (given: Given) => forget({ evaluated: losing, ...given });
+  expect(await lose({ agrees: true })).toMatchObject({ questions, asked: [mq1] });
+  expect(await lose({ agrees: false })).toMatchObject({ questions, asked: [], end: expect.any(UsageError) });
+  for (const flags of [{}, { yes: true }, { 'dry-run': true }])
+    expect(await lose({ flags })).toMatchObject({ asked: [], end: expect.any(CheckFailed) });
+  expect(await lose({ flags: { 'allow-message-loss': true } })).toMatchObject({ asked: [mq1], end: 0 });
+});
+
+it('leaves the refusal of a running member to the node tool', async () => {
+  expect(await forget({ evaluated: `runs true\n${losing}`, code: 69 })).toMatchObject({ asked: [mq1], end: 69 });
 });
 
 it('shortens the list in the question, but not in the dry run, and escapes names', async () => {
   const names = [...Array.from({ length: 24 }, (_, index) => `q${index}`), 'a\u001b[2J\nb'];
   const evaluated = `${names.map(loss).join('')}losses_listed\n`;
   expect((await forget({ evaluated, agrees: false })).questions[0]).toContain('and 5 more');
-  const [listed = ''] = (await forget({ evaluated, flags: { 'dry-run': true } })).notes;
-  expect(listed.match(/^ {2}\S.*\(classic\)$/gm)).toHaveLength(25);
+  const { hint: listed = '' } = (await forget({ evaluated, flags: { 'dry-run': true } })).end as CheckFailed;
+  expect(listed.match(/^ {2}queue /gm)).toHaveLength(25);
   expect(listed).not.toContain('\u001b');
 });
 
-it.each([{ evaluated: 'Error: forbidden' }, { views: { [mq1]: [] } }, { flags: { offline: true } }])(
+it.each([{ evaluated: 'Error: forbidden' }, { flags: { offline: true } }])(
   'calls the losses unknown with %o',
   async (given) => {
     const { questions } = await forget({ ...given, nodeGiven: true, agrees: false });
-    expect(questions).toEqual([expect.stringContaining('It is unknown which queues')]);
+    expect(questions).toEqual([expect.stringContaining('it is unknown which lose')]);
   },
 );
 

@@ -24,25 +24,7 @@ describe('delete_queue', () => {
     expect(error).toBeInstanceOf(NotOverHttp);
   });
 
-  const node = (name: string, running: boolean, ...partitions: string[]) => ({ name, running, partitions });
-  it.each([
-    ['a partition has split off c', [node('a', true, 'c'), node('b', true, 'c'), node('c', true)]],
-    ['is missing on b', [node('a', true), node('b', false)]],
-    ['does not show whether a replica is missing', new NotPermitted('no tag monitoring')],
-  ])('warns on a terminal if the record lacks the replicas: %s', async (warning, nodes) => {
-    const queue = { name: 'q', type: 'quorum' };
-    const answers = { 'GET queues/%2F/q': queue, 'GET queues/%2F': [queue], 'GET nodes': nodes };
-    const { notes } = await runCommand(deleteQueue, { args: { queue_name: 'q' }, interactive: true, answers });
-    expect(notes).toEqual([expect.stringContaining(warning)]);
-  });
-
-  it('asks the node tool about a quorum queue before anything is done', async () => {
-    const { error, seen } = await erase({ 'GET queues/%2F/q': { type: 'quorum', messages_ready: 3 } });
-    expect(error).toBeInstanceOf(NotOverHttp);
-    expect(requests(seen)).toEqual(['GET queues/%2F/q']);
-  });
-
-  it('deletes it with --api-only, and says that the number may be old', async () => {
+  it('deletes a quorum queue with --api-only, and says that the number may be old', async () => {
     const answers = {
       'GET queues/%2F/q': { type: 'quorum', messages_ready: 0 },
       'GET queues/%2F': [{ name: 'q', messages_ready: 3 }],

@@ -62,7 +62,7 @@ it('delete_vhost: exits with 65 for an unknown virtual host', async () => {
   const { error } = await runCommand(deleteVhost, { args: { vhost: 'none' } });
   expect(error).toMatchObject({ message: "Virtual host 'none' does not exist", exitCode: 65 });
   const { seen } = await runCommand(deleteVhost, { args: { vhost: '/' }, answers: { 'DELETE vhosts/%2F': undefined } });
-  expect(requests(seen)).toEqual(['DELETE vhosts/%2F', 'GET nodes']);
+  expect(requests(seen)).toEqual(['DELETE vhosts/%2F']);
 });
 
 describe('delete_vhost: the server aborts the request and the deletion after a minute', () => {
@@ -83,12 +83,12 @@ describe('delete_vhost: the server aborts the request and the deletion after a m
 
   it('repeats the request until the virtual host is deleted', async () => {
     const { error, seen } = await deleting(60, { name: 'shop' });
-    expect([error, requests(seen).length]).toEqual([undefined, 6]);
+    expect([error, requests(seen).length]).toEqual([undefined, 5]);
   });
 
   it('succeeds if it is already deleted', async () => {
     const { error, seen } = await deleting(60, new NotFound('Not Found'));
-    expect([error, requests(seen).length]).toEqual([undefined, 3]);
+    expect([error, requests(seen).length]).toEqual([undefined, 2]);
   });
 
   it('stops if no node answers or the connection closes at once', async () => {

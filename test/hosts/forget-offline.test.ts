@@ -24,7 +24,9 @@ function forgetOffline(lab: () => Lab): void {
     await second.stopBroker();
     const online = await operator.run('-n', first.node, 'forget_cluster_node', second.node);
     expect(online).toMatchObject({ code: 69, stderr: expect.stringContaining(first.node) });
-    const forgotten = await operator.run('-n', first.node, 'forget_cluster_node', second.node, '--offline');
+    const offline = ['-n', first.node, 'forget_cluster_node', second.node, '--offline'];
+    expect(await operator.run(...offline)).toMatchObject({ code: 69, stderr: expect.stringContaining('unknown') });
+    const forgotten = await operator.run(...offline, '--allow-message-loss');
     expect(forgotten).toMatchObject({ code: 0, stdout: expect.stringContaining(second.node) });
     await first.startBroker();
     expect(await members(first)).toEqual([first.node]);

@@ -52,6 +52,12 @@ const tail = `
 - \`set_parameter\` prints \`***\` for passwords in its banner and its errors, and reads the value \`-\` from stdin.
 - \`hash_password\` contacts no node, so it offers every algorithm and prints the banner of 4.3.7 on every version.
 - Other banners, \`log_tail\` and \`log_tail_stream\` [hide passwords](terminal-reference.md#secrets-in-output) too.
+- Except through a link, a command [stops before a loss that it does not name](scripts.md#losses), and exits with 69. On a terminal,
+  \`purge_queue\`, \`delete_queue\` and \`delete_vhost\` ask before they delete messages. Their \`--dry-run\` asks the cluster, and fails for a
+  missing object.
+- A change fails with 77 if the given RabbitMQ login may not make it, also for an administrator without the permission for a queue.
+  The tool checks no permissions.
+- Except through a link, \`delete_queue --if-empty\` keeps a queue with unacknowledged messages; the tool deletes it.
 - \`delete_queue --if-empty\` and \`--if-unused\` keep a stream that fails the condition; the tool deletes it. For a quorum
   queue they exit with 64; the tool deletes nothing either, but can exit with 0.
 - Before 3.8.16 and from 3.10.9 to 3.12.4, the tool's \`list_amqp10_connections\` makes the broker close all AMQP 0-9-1

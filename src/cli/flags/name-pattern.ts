@@ -1,7 +1,9 @@
 // Regular expressions that select objects by name, and the shell wildcards that people type instead.
 
 import { UsageError } from '../../errors.js';
+import { visible } from '../../format/visible.js';
 import { commandHere } from '../../text/advice.js';
+import { joinFirst } from '../../text/first-few.js';
 
 /** Throws UsageError with the reason. `problem` is the message of that error. */
 export function parseNamePattern(text: string, problem: string): RegExp {
@@ -19,7 +21,21 @@ export function parseNamePattern(text: string, problem: string): RegExp {
 
 /** Gives the regular expression for text that looks like a shell wildcard, such as `test-*`. Otherwise undefined. */
 export function wildcardAdvice(text: string): string | undefined {
+  const pattern = wildcardAsPattern(text);
+  return pattern && `For the wildcard ${text}, write ${commandHere([pattern])}`;
+}
+
+/** Throws UsageError if the pattern looks like a wildcard, and has selected names that the wildcard would not. */
+export function refuseMistakenWildcard({ source }: RegExp, selected: readonly string[]): void {
+  const meant = new RegExp(wildcardAsPattern(source) ?? '', 's');
+  const others = selected.filter((name) => !meant.test(name)).map((name) => visible(JSON.stringify(name)));
+  if (others.length === 0) return;
+  throw new UsageError(`--pattern is a regular expression, so ${source} also selects ${joinFirst(others, 3)}`, {
+    hint: `Nothing was changed. ${wildcardAdvice(source)}`,
+  });
+}
+
+function wildcardAsPattern(text: string): string | undefined {
   if (!/^[^\\^$()[\]{}|+?]*$/.test(text) || !/(^|[^.])\*/.test(text)) return undefined;
-  const pattern = `^${text.replaceAll('.', '[.]').replace(/\*+/g, '.*')}$`;
-  return `For the wildcard ${text}, write ${commandHere([pattern])}`;
+  return `^${text.replaceAll('.', '[.]').replace(/\*+/g, '.*')}$`;
 }

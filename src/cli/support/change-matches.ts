@@ -5,11 +5,13 @@ import type { Term } from '../../format/erlang/term.js';
 import type { Result } from '../../format/result.js';
 import { visible } from '../../format/visible.js';
 import { andMore } from '../../text/first-few.js';
-import { wildcardAdvice } from '../flags/name-pattern.js';
+import { refuseMistakenWildcard } from '../flags/name-pattern.js';
 import { withPartialProgress } from './explain-errors.js';
 
 /** An object that a pattern has selected. */
 export interface Match {
+  /** What the pattern was tested against. */
+  readonly name: string;
   /** The name shown in prompts and errors. */
   readonly shown: string;
   /** What a prompt says after the name: `12 messages`. */
@@ -57,8 +59,11 @@ export async function changeMatches(
     streamed: false,
     rows: changed.map(({ row }) => row),
   });
-  const advice = flags.pattern && wildcardAdvice(flags.pattern.source);
-  if (advice) note(visible(`Warning: --pattern is a regular expression, and matches any part of a name. ${advice}`));
+  if (flags.pattern)
+    refuseMistakenWildcard(
+      flags.pattern,
+      matches.map(({ name }) => name),
+    );
   const isTalkative = outputFormat === 'text' && !flags.quiet && !flags.silent;
   if (matches.length === 0 && flags.pattern && isTalkative)
     note(`--pattern selects no ${kind[0]} to ${verb.toLowerCase()}.`);

@@ -1,13 +1,12 @@
 import type { Cluster, Node } from '../../cluster/cluster.js';
-import { sortedMembersViaTool } from '../../cluster/discovery.js';
+import { isRunningViaTool, sortedMembersViaTool } from '../../cluster/discovery.js';
 import { readMemberView } from '../../cluster/member-states.js';
 import { hostOf, matchingNode } from '../../config/addresses.js';
 import { asUnknown, CliError, Interrupted, Unavailable } from '../../errors.js';
-import { counted } from '../../format/prose.js';
 import { shownName } from '../../format/visible.js';
-import { type QueueLoss, readForgetLosses } from '../../queues/forget-losses.js';
+import { readForgetLosses } from '../../queues/forget-losses.js';
+import { type Loss, queueObject } from '../../queues/loss.js';
 import { commandToType, lines } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
 
 /** `node` is asked to forget `member`, which is spelt as the user typed it. */
 export interface Forgetting {
@@ -41,28 +40,32 @@ export async function findRemainingMember(cluster: Cluster, member: string): Pro
   });
 }
 
-/** Says what the command would do, with at most `most` queues in each list. Missing data is stated, and throws nothing. */
-export async function describeForgetting(
-  request: Forgetting,
-  most: number,
-): Promise<{ readonly text: string; readonly obstacle?: 'stranger' | 'running' }> {
+/** The queues that cannot do without the member. There are none if the node tool will refuse the command. */
+export async function forgettingLosses(request: Forgetting): Promise<readonly Loss[]> {
   const { node, isOffline } = request;
   const member = fullName(request.member, node);
-  const unknown = (reason: string) => ({
-    text: `It is unknown which queues lose their only copy or their majority with ${member}: ${reason}.`,
-  });
-  if (isOffline) return unknown('a stopped node cannot list its queues');
-  if (member === node.name) return { text: askAnother(member), obstacle: 'stranger' };
+  const unknown = (reason: string) => [
+    {
+      object: `the queues of ${member}`,
+      effect: `it is unknown which lose their only copy or their majority: ${reason}`,
+    },
+  ];
+  if (member === node.name) return [];
+  if (isOffline) return (await isRunningViaTool(node)) ? [] : unknown('a stopped node cannot list its queues');
   try {
-    const members = await sortedMembersViaTool(node);
-    if (!members.includes(member)) return { text: describeStranger(request, members), obstacle: 'stranger' };
     const { runs, queues } = await readForgetLosses(node, member);
-    const text = describeLosses(member, queues, most);
-    if (!runs) return { text };
-    const stillRuns = `${member} is running, and only a stopped node can be forgotten. To remove a running node: ${commandToType('remove-node', [member])}`;
-    return { text: lines(text, stillRuns), obstacle: 'running' };
+    const avoid = `To see how to keep these queues, start the node and run: ${commandToType('remove-node', ['plan', member])}`;
+    return (runs ? [] : queues).map(({ vhost, name, loses }) => ({
+      object: queueObject(vhost, name),
+      effect:
+        loses === 'copy'
+          ? `it loses all messages, because its only copy is on ${member}`
+          : `it stays unavailable, because no majority of its replicas runs without ${member}`,
+      avoid,
+    }));
   } catch (error) {
-    return unknown(reasonOf(error));
+    const reason = reasonOf(error);
+    return (await isRunningViaTool(node).catch(asUnknown)) === false ? [] : unknown(reason);
   }
 }
 
@@ -90,24 +93,6 @@ function describeStranger({ node, member }: Forgetting, members: readonly string
     return `${shownName(member)} is not a member. The members are ${members.join(', ')}.`;
   const asked = named === node.name ? members.find((name) => name !== named) : node.name;
   return `${member} is named ${named}: ${commandToType('forget_cluster_node', [named], { node: asked })}`;
-}
-
-function describeLosses(member: string, queues: readonly QueueLoss[], most: number): string {
-  if (queues.length === 0) return `No queue loses its only copy or its majority with ${member}.`;
-  const list = (kind: QueueLoss['loses'], heading: string) => {
-    const selected = queues.filter(({ loses }) => loses === kind);
-    if (selected.length === 0) return [];
-    const shown = selected
-      .slice(0, most)
-      .map(({ name, vhost, type }) => `  ${shownName(name)} in ${shownName(vhost)} (${type})`);
-    const rest = andMore(selected.length - shown.length, '  ', ' (--dry-run lists all)');
-    return [`${counted(selected.length, 'queue')} ${heading}:`, ...shown, ...rest];
-  };
-  return [
-    ...list('copy', `would lose all messages, because the only copy is on ${member}`),
-    ...list('majority', `would be unavailable, because no majority of the replicas runs without ${member}`),
-    `To see how to keep these queues, start the node and run: ${commandToType('remove-node', ['plan', member])}`,
-  ].join('\n');
 }
 
 function reasonOf(error: unknown): string {

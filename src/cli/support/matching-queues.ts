@@ -6,9 +6,9 @@ import type { Settings } from '../../config/settings.js';
 import { DataError, NotFound } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import type { Result } from '../../format/result.js';
-import { visible } from '../../format/visible.js';
 import { type CountedQueue, type CountRequest, countMessages, messagesText } from '../../queues/message-counts.js';
-import { checkDeletion } from '../../queues/missing-replicas.js';
+import { replicasLeftBehind } from '../../queues/missing-replicas.js';
+import type { Context } from '../context.js';
 import { type ChangeContext, changeMatches, Kept, type Match, skipped } from './change-matches.js';
 import { requireQueueGone } from './explain-errors.js';
 
@@ -18,7 +18,8 @@ interface CountContext {
 }
 
 type QueueContext<Flags = unknown> = ChangeContext &
-  CountContext & { readonly interactive: boolean; readonly flags: Flags & { readonly vhost: string } };
+  CountContext &
+  Pick<Context<unknown, unknown>, 'acceptSideEffects'> & { readonly flags: Flags & { readonly vhost: string } };
 
 /** `delete_queue --pattern`. */
 export async function deleteMatchingQueues(
@@ -45,21 +46,9 @@ export async function deleteMatchingQueues(
       }
     },
   });
-  await warnOfMissingReplicas(
-    context,
-    matches.map(({ row: [name] }) => String(name)),
-  );
+  const queues = matches.map(({ name, row: [, type] }) => ({ name, type: String(type) }));
+  await context.acceptSideEffects(() => replicasLeftBehind(api, vhost, queues));
   return changeMatches(context, { verb: 'Delete', kind, columns }, matches);
-}
-
-/** Only on a terminal, so that a script gets the output of the node tool. */
-export async function warnOfMissingReplicas(
-  { cluster, flags, interactive, note }: QueueContext,
-  names: readonly string[],
-): Promise<void> {
-  if (!interactive || names.length === 0) return;
-  for (const { problem, advice } of await checkDeletion(cluster.api, flags.vhost, names))
-    note(`Warning: ${visible(problem)}.\n${advice}`);
 }
 
 /** `purge_queue --pattern`. */
@@ -107,7 +96,9 @@ async function matchingQueues(
         if (error instanceof NotFound) await requireQueueGone(api, vhost, name);
         throw error;
       });
-    return [{ shown, detail: messagesText(messages), row: [name, type, messages ?? null], change: changeUnlessGone }];
+    return [
+      { name, shown, detail: messagesText(messages), row: [name, type, messages ?? null], change: changeUnlessGone },
+    ];
   });
 }
 

@@ -53,7 +53,7 @@ async function removeStale(
   await changeMatches(
     { flags, note, confirm: ask },
     { verb: 'Delete', kind: ['binding', 'bindings'], columns: [] },
-    removable.map((binding) => ({ shown: objectText(binding), row: [], change: () => remove(binding) })),
+    removable.map((binding) => ({ name: '', shown: objectText(binding), row: [], change: () => remove(binding) })),
   );
   return removable.filter((binding) => removed.has(binding));
 }

@@ -6,8 +6,9 @@ import { type Binding, deleteExchange, exchangeBody, queueBody } from '../../api
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
+import { visible } from '../../format/visible.js';
 import { countMessages } from '../../queues/message-counts.js';
-import { checkDeletion } from '../../queues/missing-replicas.js';
+import { replicasLeftBehind } from '../../queues/missing-replicas.js';
 import { hashExchangeType } from '../../queues/shards.js';
 import { isAccepted } from '../../runs/engine/consent.js';
 import type { Engine } from '../../runs/engine/engine.js';
@@ -74,6 +75,14 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
     const bindings = found.otherBindings.map(
       (binding): RunFinding => ({ level: 'blocker', problem: bindingProblem(binding), advice: unbindHint(binding) }),
     );
+    const replicas = (await replicasLeftBehind(api, wanted.vhost, shards)).map(
+      ({ object, effect, avoid = '' }): RunFinding => {
+        const problem = visible(`${object}: ${effect}`);
+        return mayLose
+          ? { level: 'warning', problem }
+          : { level: 'blocker', override: 'message-loss', problem, advice: avoid };
+      },
+    );
     const references = checkReferences(await readReferences(api, wanted), mayLose);
     return {
       plan: {
@@ -89,15 +98,7 @@ export const deleteShardedQueue: ClusterProcedure<ShardingPlan> = {
           shards.flatMap((shard) => checkContent(shard, mayLose)),
           'every shard is empty',
         ),
-        ...toVerdicts(
-          'replicas',
-          await checkDeletion(
-            api,
-            wanted.vhost,
-            shards.map(({ name }) => name),
-          ),
-          '',
-        ),
+        ...toVerdicts('replicas', replicas, ''),
         ...toVerdicts('bindings', bindings, 'no other object is bound to it'),
         ...toVerdicts('references', references, 'no object uses it as a dead-letter or alternate exchange'),
       ],

@@ -5,6 +5,7 @@ import { DataError } from '../../../src/errors.js';
 
 it('counts the changes that were under way at an error, and starts no more', async () => {
   const matches = [...'abcdefghijkl'].map((shown) => ({
+    name: shown,
     shown,
     row: [shown],
     change: async () => {

@@ -52,18 +52,6 @@ const closeConnections = ctl(
 );
 const used = { setup: [...declared('used'), consume], probes: [...names, closeConnections] };
 
-/** HTTP checks permissions; the node tool does not. */
-const withoutPermission = {
-  setup: [
-    remove('vhosts/closed'),
-    put('vhosts/closed'),
-    put(queue('shut', 'closed'), { durable: true }),
-    remove('permissions/closed/ops'),
-  ],
-  probes: [get('queues/closed?disable_stats=true&columns=name')],
-  asksTool: true,
-} as const;
-
 const purge: readonly Row[] = [
   { argv: ['purge_queue', 'full'], ...full },
   { argv: ['purge_queue', 'full', '-q'], ...full },
@@ -80,7 +68,6 @@ const purge: readonly Row[] = [
   { argv: ['purge_queue', ''], name: 'rabbitmqctl purge_queue without a name' },
   { argv: ['purge_queue'] },
   { argv: ['purge_queue', 'one', 'two'] },
-  { argv: ['purge_queue', '-p', 'closed', 'shut'], ...withoutPermission },
 ];
 
 const erase: readonly Row[] = [
@@ -97,7 +84,7 @@ const erase: readonly Row[] = [
   { argv: ['delete_queue', 'used', '-u', '--formatter', 'json'], ...used },
   { argv: ['delete_queue', 'empty', '--if-empty', '--if-unused'], ...empty, code: 0 },
   { argv: ['delete_queue', 'empty', '--if-empty', '--no-if-empty'], ...empty },
-  { argv: ['delete_queue', 'quorum'], ...quorum, asksTool: true, code: 0 },
+  { argv: ['delete_queue', 'quorum'], ...quorum, code: 0 },
   { argv: ['delete_queue', 'stream'], ...stream, code: 0 },
   { argv: ['delete_queue', 'stream', '-e'], ...stream, setup: declared('stream', 'stream'), code: 0 },
   { argv: ['delete_queue', oddName], ...odd, code: 0 },
@@ -113,7 +100,6 @@ const erase: readonly Row[] = [
   { argv: ['delete_queue', ''], name: 'rabbitmqctl delete_queue without a name' },
   { argv: ['delete_queue'] },
   { argv: ['delete_queue', 'one', 'two'] },
-  { argv: ['delete_queue', '-p', 'closed', 'shut'], ...withoutPermission },
 ];
 
 export const queueChangeRows: readonly Row[] = [...purge, ...erase];

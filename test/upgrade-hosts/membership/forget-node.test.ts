@@ -75,12 +75,12 @@ for (const { suite, prefix, hasKhepri } of labs)
         await ask('PUT', `queues/%2F/${name}`, { durable: true, arguments: args });
       await toolSays(gone, 'stop_app');
 
-      const losses = /only copy.*\s+lonely in \/ \(quorum\)\s+plain in \/ \(classic\)\s+1 queue .*\s.*\s*pair in \//;
+      const losses = /"lonely".*only copy.*\s+queue "pair".*no majority.*\s+queue "plain".*only copy/;
       const dry = await operator.run('forget_cluster_node', gone.node, '--dry-run');
-      expect(dry).toMatchObject({ code: 0, stderr: expect.stringMatching(losses) });
+      expect(dry).toMatchObject({ code: 69, stderr: expect.stringMatching(losses) });
       expect(dry.stderr).not.toMatch(/orders|events|is running/);
       const declined = await answerOnTerminal('n', 'forget_cluster_node', gone.node);
-      expect(declined).toMatchObject({ code: 64, screen: expect.stringMatching(/lonely.*plain.*pair.*y\/N/s) });
+      expect(declined).toMatchObject({ code: 64, screen: expect.stringMatching(/lonely.*pair.*plain.*y\/N/s) });
       expect(await members(second)).toEqual(all());
 
       await toolSays(gone, 'start_app');

@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest';
+import { readers, writers } from '../hosts/losses/writing-commands.js';
+import { commands } from './snapshot.js';
+
+it('every command that may write has a row in test/hosts/losses/writing-commands.ts', () => {
+  const mayWrite = commands.filter(
+    ({ definition: { onlyReads, repeatable, needs } }) => onlyReads !== true && !repeatable && needs.via !== 'local',
+  );
+  expect([...writers, ...readers].toSorted()).toEqual(mayWrite.map(({ name }) => name).toSorted());
+});
