@@ -2,21 +2,22 @@ import { deletePolicy } from '../api/policies.js';
 import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { confirmPolicyWrite } from '../cli/support/policy-writes.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
+import { lossesOfWrite } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperatorPolicy> {
   static override readonly section = 'policies';
   static override summary = 'Removes an operator policy';
   static override description =
-    'Its limits end at once on all queues that it matched, and another operator policy may take its place. --dry-run names those queues. To undo this, set it again with `set_operator_policy`; `list_operator_policies` shows its definition.';
+    'Its limits end at once on all queues that it matched, and another operator policy may take its place. --dry-run names those queues. If that would delete messages, the command stops first. To undo the change, set it again with `set_operator_policy`; `list_operator_policies` shows its definition.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;
   static override risky = true;
   static override args = { name: naming('operator-policy', text('name of the policy')) };
-  static override flags = { vhost, ...ifExists('parameter') };
+  static override flags = { vhost, ...ifExists('parameter'), ...allowMessageLoss };
   static override showsDryRun = true;
   static override examples = ['rabbitctl clear_operator_policy ceiling'];
 
@@ -24,14 +25,14 @@ export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperato
     return `Clearing operator policy "${this.args.name}" on vhost "${this.flags.vhost}" ...`;
   }
 
+  override sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { context, flags, args } = this;
+    return lossesOfWrite(context, { kind: 'operator-policies', vhost: flags.vhost, name: args.name }, httpError);
+  }
+
   async run(): Promise<Result> {
     if (this.flags['dry-run'])
       return (await import('../definitions/single-policy.js')).previewPolicy(this.context, 'operator-policies');
-    await confirmPolicyWrite(this.context, {
-      kind: 'operator-policies',
-      vhost: this.flags.vhost,
-      name: this.args.name,
-    });
     await mapNotFound(
       deletePolicy(this.cluster.api, this.flags.vhost, this.args.name, 'operator-policies'),
       noSuchParameter,

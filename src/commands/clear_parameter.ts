@@ -2,9 +2,10 @@ import { deleteParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchParameter } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { confirmParameterWrite } from '../cli/support/policy-writes.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
+import { lossesOfParameter } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   static override readonly section = 'parameters';
@@ -19,17 +20,21 @@ export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
     component_name: text('component: shovel, federation-upstream, …'),
     name: text('name of the parameter'),
   };
-  static override flags = { vhost, ...ifExists('parameter') };
+  static override flags = { vhost, ...ifExists('parameter'), ...allowMessageLoss };
   static override examples = ['rabbitctl clear_parameter federation-upstream west'];
 
   override banner(): Banner {
     return `Clearing runtime parameter "${this.args.name}" for component "${this.args.component_name}" on vhost "${this.flags.vhost}" ...`;
   }
 
+  override sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { component_name: component, name } = this.args;
+    return lossesOfParameter(this.context, { component, vhost: this.flags.vhost, name }, httpError);
+  }
+
   async run(): Promise<Result> {
     const { component_name: component, name } = this.args;
     const { vhost } = this.flags;
-    await confirmParameterWrite(this.context, { component, vhost, name });
     await mapNotFound(deleteParameter(this.cluster.api, { component, vhost, name }), noSuchParameter);
     return nothing;
   }

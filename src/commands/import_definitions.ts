@@ -4,7 +4,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
-import { confirmUnreadPolicies, policyLosses } from '../cli/support/policy-writes.js';
+import { policyLosses, unreadPolicies } from '../cli/support/policy-writes.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
 import { JsonSyntaxError } from '../definitions/json-scanner.js';
@@ -95,8 +95,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const { api } = cluster;
     if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
-    if (placed === undefined) await confirmUnreadPolicies(this.context, 'Import the file anyway?');
-    else await this.context.acceptSideEffects(() => policyLosses(this.context, policyWritesOf(placed)));
+    await this.context.acceptSideEffects(async () =>
+      placed === undefined ? unreadPolicies(rabbitmq) : policyLosses(this.context, policyWritesOf(placed)),
+    );
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.js');

@@ -2,9 +2,10 @@ import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { hideInToolOutput, parseParameterValue, valueInBanner } from '../cli/support/links.js';
+import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../cli/support/links.js';
+import { setThroughStdin } from '../cli/support/secret-parameter.js';
 import { nothing, type Result } from '../format/result.js';
-import { hideInJson } from '../text/hide-secrets.js';
+import { hideInJson, isSecretKey } from '../text/hide-secrets.js';
 
 export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
   static override readonly section = 'parameters';
@@ -16,22 +17,20 @@ export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalPara
   static override examples = ['rabbitctl set_global_parameter cluster_tags \'{"region":"eu-west"}\''];
 
   override async banner(): Promise<string> {
-    return this.#banner(await valueInBanner(hideInJson(this.args.value.text, this.args.name), () => this.version()));
-  }
-
-  #banner(shown: string): string {
-    return `Setting global runtime parameter "${this.args.name}" to "${shown}" ...`;
+    const { name, value } = this.args;
+    const shown = await valueInBanner(hideInJson(value.text, name), () => this.version());
+    return `Setting global runtime parameter "${name}" to "${shown}" ...`;
   }
 
   async run(): Promise<Result> {
-    const value = parseParameterValue(this.args.value);
-    await withRefusalExitCode(putGlobalParameter(this.cluster.api, this.args.name, value));
-    return nothing;
-  }
-
-  override fallback(): Result {
     const { name, value } = this.args;
-    const shown = hideInJson(value.text, name);
-    return shown === value.text ? this.nodeTool() : hideInToolOutput(this.nodeTool(), this.#banner(shown));
+    const put = putGlobalParameter(this.cluster.api, name, parseParameterValue(value));
+    try {
+      await withRefusalExitCode(withoutPasswords(value.text, put));
+    } catch (error) {
+      if (!hasPassword(value.text) && !isSecretKey(name)) throw error;
+      await setThroughStdin(this.context, SetGlobalParameter, { name, json: value.text }, error);
+    }
+    return nothing;
   }
 }

@@ -1,9 +1,11 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { operatorPolicyDefinition, policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
-import { confirmPolicyWrite, explainRefusedPolicy } from '../cli/support/policy-writes.js';
+import { explainRefusedPolicy, lossesOfSetting } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPolicy> {
   static override readonly section = 'policies';
@@ -16,7 +18,7 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
     name: naming('operator-policy', policyArguments.name),
     definition: operatorPolicyDefinition,
   };
-  static override flags = policyOptions;
+  static override flags = { ...policyOptions, ...allowMessageLoss };
   static override showsDryRun = true;
   static override examples = [
     "rabbitctl set_operator_policy ceiling '^tmp' '{\"max-length\":10000}' --apply-to queues",
@@ -26,6 +28,10 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
     return `Setting operator policy override ${policyBanner(this)}`;
   }
 
+  override sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    return lossesOfSetting(this.context, 'operator-policies', httpError);
+  }
+
   async run(): Promise<Result> {
     const { cluster, args, flags, version } = this;
     const policy = parsePolicy({ args, flags });
@@ -33,7 +39,6 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
       const { dryRunPolicy } = await import('../definitions/dry-run.js');
       return dryRunPolicy(this.context, 'operator_policies', policy);
     }
-    await confirmPolicyWrite(this.context, { kind: 'operator-policies', vhost: flags.vhost, name: args.name, policy });
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');
     await put.catch(explainRefusedPolicy(flags.vhost, version));
     return nothing;

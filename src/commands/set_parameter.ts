@@ -1,21 +1,17 @@
+import type { JsonCommandArgument } from '../api/json.js';
 import { putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { fallbackReason } from '../cli/node-tool.js';
-import { erlangBinary, evaluateOnAnyNode } from '../cli/support/evaluate.js';
-import {
-  hasPassword,
-  hideInToolOutput,
-  parseParameterValue,
-  valueInBanner,
-  withoutPasswords,
-} from '../cli/support/links.js';
-import { confirmParameterWrite } from '../cli/support/policy-writes.js';
+import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
+import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../cli/support/links.js';
+import { lossesOfParameter, unlessInvalid } from '../cli/support/policy-writes.js';
+import { setThroughStdin } from '../cli/support/secret-parameter.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { toolNotice } from '../cluster/tool-notice.js';
-import { DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import { hideInJson } from '../text/hide-secrets.js';
 import { readText } from '../text/text-lines.js';
 
@@ -30,68 +26,76 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     name: text('name of the parameter'),
     value: json('its value, as JSON; - reads it from stdin'),
   };
-  static override flags = { vhost };
+  static override flags = { vhost, ...allowMessageLoss };
   static override examples = [
     'rabbitctl set_parameter federation-upstream west \'{"uri":"amqps://west.example.com"}\'',
     'rabbitctl set_parameter shovel west - < shovel.json',
   ];
 
-  override async banner(): Promise<string> {
-    return this.#banner(await valueInBanner(hideInJson(this.args.value.text), () => this.version()));
-  }
+  #stdin: Promise<JsonCommandArgument> | undefined;
+  /** Why HTTP has failed in `sideEffects`. */
+  #httpError: unknown;
 
-  #banner(shown: string): string {
+  override async banner(): Promise<string> {
     const { args, flags } = this;
+    const shown = await valueInBanner(hideInJson(args.value.text), () => this.version());
     const value = args.value.text === '-' ? 'the value on stdin' : `"${shown}"`;
     return `Setting runtime parameter "${args.name}" for component "${args.component_name}" to ${value} in vhost "${flags.vhost}" ...`;
   }
 
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const given = await this.#given();
+    const parameter = unlessInvalid(() => this.#parameter(given));
+    if (parameter === undefined) return [];
+    const find = async (failure: unknown) => {
+      if (parameter.component !== 'shovel') return lossesOfParameter(this.context, parameter, failure);
+      const { shovelLosses } = await import('../queues/rules/shovel-losses.js');
+      const evaluate = (expression: string) =>
+        evaluateOnAnyNode(this.context, { expression, httpError: failure, isQuick: true });
+      return shovelLosses(this.cluster, parameter.vhost, parameter, failure === undefined ? {} : { evaluate });
+    };
+    return find(httpError).catch((error: unknown) => {
+      // If this threw, the node tool would get the arguments.
+      if (!this.#needsStdin || fallbackReason(error, SetParameter, this.settings.apiOnly.value) === undefined)
+        throw error;
+      this.#httpError = error;
+      return find(error);
+    });
+  }
+
   async run(): Promise<Result> {
-    const { cluster, settings, flags, stdin, note } = this.context;
-    const { component_name: component, name, value: typed } = this.args;
-    const given = typed.text === '-' ? jsonText(await readText(stdin(), { name: 'stdin' }), 'stdin') : typed;
-    const parameter = { component, vhost: flags.vhost, name, value: parseParameterValue(given) };
-    await confirmParameterWrite(this.context, parameter);
+    const { api } = this.cluster;
+    const given = await this.#given();
+    const parameter = this.#parameter(given);
     try {
-      const put = withoutPasswords(given.text, putParameter(cluster.api, parameter));
-      await withRefusalExitCode(mapNotFound(fallBackIfForbidden(cluster.api, put), noSuchVhost(flags.vhost)));
+      if (this.#httpError !== undefined) throw this.#httpError;
+      const put = withoutPasswords(given.text, putParameter(api, parameter));
+      await withRefusalExitCode(mapNotFound(fallBackIfForbidden(api, put), noSuchVhost(parameter.vhost)));
     } catch (error) {
-      const reason = fallbackReason(error, SetParameter, settings.apiOnly.value);
-      if (reason === undefined || given === typed) throw error;
-      note(toolNotice('rabbitmqctl', reason));
-      await withoutPasswords(given.text, this.#setThroughStdin(given.text, error));
+      if (!this.#needsStdin) throw error;
+      await setThroughStdin(
+        this.context,
+        SetParameter,
+        { place: parameter, name: parameter.name, json: given.text },
+        error,
+      );
     }
     return nothing;
   }
 
-  /** A typed value stays an argument: `eval` needs wider sudo rights, and not every installation lets it read stdin. */
-  override fallback(): Result {
-    if (!hasPassword(this.args.value.text)) return this.nodeTool();
-    this.context.note(
-      "Warning: ps and the sudo log on the node's machine can show the password. To avoid this, write - and pass the value on stdin.",
-    );
-    return hideInToolOutput(this.nodeTool(), this.#banner(hideInJson(this.args.value.text)));
+  get #needsStdin(): boolean {
+    const { text: typed } = this.args.value;
+    return typed === '-' || hasPassword(typed);
   }
 
-  /** The node tool's set_parameter takes the value only in argv, which ps shows and sudo logs. This calls the same function. */
-  async #setThroughStdin(value: string, httpError: unknown): Promise<void> {
-    const { args, flags } = this;
-    const words = [flags.vhost, args.component_name, args.name, value, 'rmq-cli'].map(erlangBinary);
-    const expression = `
-      case catch (rabbit_vhost:exists(${words[0]}) andalso rabbit_runtime_parameters:parse_set(${words.join(', ')})) of
-        ok -> ok;
-        false -> no_such_vhost;
-        {error_string, Reason} -> {refused, base64:encode(unicode:characters_to_binary(Reason))};
-        _ -> crashed
-      end`;
-    const answer = await evaluateOnAnyNode(this.context, { expression, isSecret: true, httpError });
-    if (/^ok$/m.test(answer)) return;
-    if (/^no_such_vhost$/m.test(answer)) throw noSuchVhost(flags.vhost)();
-    const reason = Buffer.from(/\{refused,\s*<<"(.*)">>/s.exec(answer)?.[1] ?? '', 'base64')
-      .toString()
-      .trim();
-    throw new DataError(reason || `the node cannot use this value for component "${args.component_name}"`, {
-      exitCode: 69,
-    });
+  async #given(): Promise<JsonCommandArgument> {
+    if (this.args.value.text !== '-') return this.args.value;
+    this.#stdin ??= readText(this.context.stdin(), { name: 'stdin' }).then((read) => jsonText(read, 'stdin'));
+    return this.#stdin;
+  }
+
+  #parameter(given: JsonCommandArgument) {
+    const { component_name: component, name } = this.args;
+    return { component, vhost: this.flags.vhost, name, value: parseParameterValue(given) };
   }
 }

@@ -1,19 +1,20 @@
 import { printJson } from '../api/json.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, naming, optional, optionalVhost, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { settingFlags } from '../cli/flags/settings.js';
 import { pattern } from '../cli/flags/topology.js';
 import { changeMatches, type Match, requireNameOrPattern } from '../cli/support/change-matches.js';
+import { policyLosses } from '../cli/support/policy-writes.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
-import { visible } from '../format/visible.js';
 import { policyKeys } from '../versions/refusals/accepted-keys.js';
 
 export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override readonly section = 'policies';
   static override summary = 'Changes single keys of a policy or of several policies, and keeps the other keys';
   static override description =
-    "The change applies to the policy's queues at once, and a tighter limit or TTL drops messages for good. --dry-run shows the values before and after, and names the queues that would be affected.";
+    "The change applies to the policy's queues at once. If it would delete messages, or displace a queue's dead letter exchange, the command stops first. --dry-run shows the values before and after, and names the queues that would be affected.";
   static override needs: Needs = { via: 'http', tag: 'policymaker', readsFirst: true };
   static override guide = 'docs/definitions.md';
   static override readonly formatter = 'table';
@@ -26,6 +27,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
     operator: rabbitctlOnly(flag('change operator policies; needs the tag administrator')),
     pattern: rabbitctlOnly({ ...pattern, description: 'regular expression for the names of the policies' }),
     'all-vhosts': rabbitctlOnly(flag('look for the policies in every virtual host')),
+    ...allowMessageLoss,
   };
   static override examples = [
     'rabbitctl update_policy limit --set max-length=50000 --set overflow=reject-publish',
@@ -46,9 +48,9 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, flags, outputFormat, interactive, note, confirm } = this.context;
+    const { cluster, args, flags, outputFormat, note, confirm, acceptSideEffects } = this.context;
     const { planPolicyUpdates } = await import('../definitions/policy-updates.js');
-    const { updates, changesReach, isDoubtful, losses } = await planPolicyUpdates(cluster, note, {
+    const { updates, changesReach, writes } = await planPolicyUpdates(cluster, note, {
       name: args.name,
       pattern: flags.pattern,
       set: flags.set,
@@ -57,10 +59,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
       kind: flags.operator ? 'operator-policies' : 'policies',
       vhost: flags['all-vhosts'] ? undefined : (flags.vhost ?? '/'),
     });
-    if (losses.length > 0) {
-      const { describeLosses } = await import('../definitions/policy-losses.js');
-      for (const line of describeLosses(losses, flags['dry-run'] ? losses.length : 20)) note(visible(line));
-    }
+    await acceptSideEffects(() => policyLosses(this.context, writes));
     const cell = (values: object) => (outputFormat === 'text' ? printJson(values) : (values as Match['row'][number]));
     const matches = updates.map(
       ({ vhost, name, shown, before, after, apply }): Match => ({
@@ -71,11 +70,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
         row: [vhost, name, cell(before), cell(after)],
       }),
     );
-    const asks =
-      (interactive && (losses.length > 0 || isDoubtful)) ||
-      changesReach ||
-      flags.pattern !== undefined ||
-      flags['all-vhosts'];
+    const asks = changesReach || flags.pattern !== undefined || flags['all-vhosts'];
     return changeMatches(
       { flags, note, confirm: asks ? confirm : async () => true },
       { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'], atOnce: 1 },

@@ -138,20 +138,32 @@ export async function dryRunPolicy(
     flags: { vhost },
     note,
   } = context;
-  const subject = visible(`${kind === 'policies' ? 'policy' : 'operator policy'} ${name}`);
   try {
-    const { rabbitmq_version: version = '' } = await getOverview(api, identityColumns);
     await mapNotFound(listPolicies(api, vhost), noSuchVhost(vhost));
-    const refusals = findRefusals(kind, { ...policy, name, vhost }, await fetchBroker(api, version));
-    const reasons = visible(refusalsText(refusals));
-    if (refusals.some(({ effect }) => effect === 'refused'))
-      throw new DataError(`RabbitMQ ${version} would refuse ${subject}`, { hint: reasons, exitCode: 69 });
-    if (refusals.length > 0) note(`Warning: RabbitMQ ${version} may refuse ${subject}: ${reasons}`);
+    const doubt = await requireAcceptedPolicy(api, kind, { ...policy, name, vhost });
+    if (doubt !== undefined) note(`Warning: ${doubt}`);
   } catch (error) {
     // The real run could still succeed through the node tool, whose dry run needs no broker.
     if (!allowsFallback(error)) throw error;
-    note(`Warning: ${subject} was not checked: ${(error as Error).message}`);
+    note(`Warning: ${policySubject(kind, name)} was not checked: ${(error as Error).message}`);
     return nothing;
   }
   return previewPolicy(context, kind === 'policies' ? kind : 'operator-policies', policy);
+}
+
+const policySubject = (kind: string, name: string): string =>
+  visible(`${kind === 'policies' ? 'policy' : 'operator policy'} ${name}`);
+
+/** Throws DataError if the server would refuse the policy. Returns a sentence if it may. */
+export async function requireAcceptedPolicy(
+  api: ManagementApi,
+  kind: 'policies' | 'operator_policies',
+  policy: PolicyDefinition & { readonly name: string; readonly vhost: string },
+): Promise<string | undefined> {
+  const { rabbitmq_version: version = '' } = await getOverview(api, identityColumns);
+  const refusals = findRefusals(kind, { ...policy }, await fetchBroker(api, version));
+  const [subject, reasons] = [policySubject(kind, policy.name), visible(refusalsText(refusals))];
+  if (refusals.some(({ effect }) => effect === 'refused'))
+    throw new DataError(`RabbitMQ ${version} would refuse ${subject}`, { hint: reasons, exitCode: 69 });
+  return refusals.length > 0 ? `RabbitMQ ${version} may refuse ${subject}: ${reasons}` : undefined;
 }

@@ -245,7 +245,7 @@ export async function endMirroring(api: ManagementApi, found: MirroringPolicy, v
     ...(stays ? [] : [{ kind, vhost, name: policy.name }]),
   ];
   const hint = `Give these queues a policy with a higher priority, or accept the loss with these commands. Then resume.`;
-  await refuseDeletions(api, writes, version, [hint, ...commandsFor(found)].join('\n'));
+  await refuseDeletions(api, writes, version, [hint, ...commandsFor(found, true)].join('\n'));
   for (const replacement of replacements.toReversed()) {
     const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
     await putPolicy(api, vhost, name, { pattern, definition, priority: policy.priority, 'apply-to': applyTo }, kind);
@@ -254,19 +254,20 @@ export async function endMirroring(api: ManagementApi, found: MirroringPolicy, v
 }
 
 /** The policy for exchanges comes first, so that they are never without their keys. */
-function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy): readonly string[] {
+function commandsFor({ kind, vhost, policy, replacements }: MirroringPolicy, acceptsLoss = false): readonly string[] {
+  const common = { vhost, 'allow-message-loss': acceptsLoss };
   const writes = replacements.toReversed().map((replacement) => {
     const { name, pattern, definition, 'apply-to': applyTo } = withDefaults(replacement);
     const [keys, priority] = [printJson(definition), String(policy.priority)];
     return kind === 'policies'
-      ? commandToType('set_policy', [name, pattern, keys], { vhost, priority, 'apply-to': applyTo })
-      : commandToType('set_operator_policy', [name, pattern, keys], { vhost, priority, 'apply-to': applyTo });
+      ? commandToType('set_policy', [name, pattern, keys], { ...common, priority, 'apply-to': applyTo })
+      : commandToType('set_operator_policy', [name, pattern, keys], { ...common, priority, 'apply-to': applyTo });
   });
   if (replacements.some(({ name }) => name === policy.name)) return writes;
   const removal =
     kind === 'policies'
-      ? commandToType('clear_policy', [policy.name], { vhost })
-      : commandToType('clear_operator_policy', [policy.name], { vhost });
+      ? commandToType('clear_policy', [policy.name], common)
+      : commandToType('clear_operator_policy', [policy.name], common);
   return [...writes, removal];
 }
 

@@ -1,12 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ObjectKind } from '../api/definitions.js';
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
-import { listQueues, type Queue } from '../api/queues.js';
-import { asRecord, expectList } from '../api/shapes.js';
-import { listVhosts } from '../api/vhosts.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { asUnknown, CheckFailed, NotFound } from '../errors.js';
+import { printJson } from '../api/json.js';
+import type { ManagementApi } from '../api/management-api.js';
+import type { Policy, PolicyKind } from '../api/policies.js';
+import type { Queue } from '../api/queues.js';
+import { asRecord } from '../api/shapes.js';
+import { CheckFailed } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { patternMatches } from '../queues/policies.js';
@@ -19,12 +18,20 @@ import {
   withDefaults,
 } from '../queues/quorum/policies.js';
 import { mergeDefinitions, type Settings } from '../queues/quorum/settings.js';
-import { readVhostPolicies, type VhostPolicies } from '../queues/rules/policy.js';
-import { countColumns } from '../queues/withheld-messages.js';
 import { andMore } from '../text/first-few.js';
 import type { DefinedObjects } from './defined-objects.js';
 import { isOperatorPolicy, operatorPolicyOf } from './document.js';
-import { type Hit, limitKeys, limitsOf, lossAt, none, tightestOf } from './queue-limits.js';
+import { factsOverHttp, type PolicyFacts } from './policy-facts.js';
+import {
+  type Contents,
+  type Hit,
+  limitKeys,
+  limitsOf,
+  lossAt,
+  none,
+  type Tightening,
+  tightestOf,
+} from './queue-limits.js';
 
 /** A policy that is about to be set, or without `policy`, cleared. */
 export interface PolicyWrite {
@@ -32,6 +39,8 @@ export interface PolicyWrite {
   readonly vhost: string;
   readonly name: string;
   readonly policy?: Policy | undefined;
+  /** True if the operator has asked for the end of this policy's dead letter exchange, which is then no side effect. */
+  readonly endsDeadLettering?: boolean;
 }
 
 export interface PolicyJudgement {
@@ -45,8 +54,12 @@ export interface PolicyJudgement {
 export interface Loss {
   readonly vhost: string;
   readonly queue: string;
-  /** `queue "orders" in shop: max-length would delete 4900 of 5000 messages`. */
+  /** `max-length would delete 4900 of 5000 messages`. */
+  readonly effect: string;
+  /** `queue "orders" in shop: `, and the effect. */
   readonly text: string;
+  /** How to avoid it by another change. */
+  readonly avoid: readonly string[];
   /** How many of its present messages the queue could lose. Undefined if unknown. */
   readonly messages: number | undefined;
   /** False if the queue only loses its dead letter exchange. */
@@ -59,33 +72,66 @@ export interface Loss {
   };
 }
 
-/**
- * Says what writing these policies in this order would do to the queues that exist, or to those that `concerns` selects. Every writer
- * of policies asks this first. Where the broker's choice of a policy is open, the worst counts. Writes that change
- * nothing, and virtual hosts that do not exist, are skipped. Throws API errors, but gives those of a single virtual
- * host to `onFailure`, if there is one.
- */
-export async function judgePolicyWrites(
+type Concerns = (queue: { readonly vhost: string; readonly name: string }) => boolean;
+
+/** Like `judgeByFacts`, by what HTTP has published. */
+export const judgePolicyWrites = (
   api: ManagementApi,
   writes: readonly PolicyWrite[],
   version: string,
-  concerns: (queue: { readonly vhost: string; readonly name: string }) => boolean = () => true,
-  onFailure?: (error: unknown) => void,
+  concerns?: Concerns,
+) =>
+  judgeByFacts(
+    factsOverHttp(api, async () => version),
+    writes,
+    concerns,
+  );
+
+/**
+ * Says what writing these policies in this order would do to the queues that exist, or to those that `concerns` selects. Every writer
+ * of policies asks this first. Where the broker's choice of a policy is open, the worst counts. Writes that change
+ * nothing, and virtual hosts that do not exist, are skipped. Throws the errors of `facts`.
+ */
+export async function judgeByFacts(
+  facts: PolicyFacts,
+  writes: readonly PolicyWrite[],
+  concerns: Concerns = () => true,
 ): Promise<PolicyJudgement> {
   const byVhost = groupByVhost(writes);
-  const read = byVhost.size > 10 ? await readAllPolicies(api) : (vhost: string) => readVhostPolicies(api, vhost);
-  const judged = await mapSideBySide([...byVhost], async ([vhost, own]) => {
-    try {
-      const stored = await read(vhost);
-      return stored ? await judgeVhost(api, vhost, stored, own, version, concerns) : harmless;
-    } catch (error) {
-      if (error instanceof NotFound) return harmless;
-      if (onFailure === undefined) throw error;
-      onFailure(error);
-      return harmless;
-    }
+  const read = async (kind: PolicyKind, vhosts: readonly string[]) => {
+    const stored = groupByVhost(await facts.policies(kind, vhosts));
+    return new Map(vhosts.map((one) => [one, lifetimesOf(stored.get(one) ?? [], byVhost.get(one) ?? [], kind)]));
+  };
+  // The first request goes alone: it often shows that nothing changes, and each refused login can count towards a lockout.
+  const written = new Map<PolicyKind, ReadonlyMap<string, Lifetimes>>();
+  for (const kind of new Set(writes.map((write) => write.kind)))
+    written.set(kind, await read(kind, [...byVhost.keys()]));
+  const changes = (lifetimes: Lifetimes = new Map()) =>
+    lifetimes.values().some(({ from, until }) => from > 0 || until < none);
+  const vhosts = [...byVhost.keys()].filter((vhost) => written.values().some((kind) => changes(kind.get(vhost))));
+  if (vhosts.length === 0) return { changed: [], losses: [] };
+  const [version, queues, own, operator] = await Promise.all([
+    facts.version(),
+    facts.queues(vhosts).then(groupByVhost),
+    written.get('policies') ?? read('policies', vhosts),
+    written.get('operator-policies') ?? read('operator-policies', vhosts),
+  ]);
+  const outcomes = vhosts.flatMap((vhost) => {
+    const lifetimes = [own.get(vhost) ?? new Map(), operator.get(vhost) ?? new Map()] as const;
+    return (queues.get(vhost) ?? []).flatMap((listed) => {
+      const queue = { ...listed, vhost, name: listed.name ?? '', type: typeOfQueue(listed) };
+      // An MQTT queue for QoS 0 stores nothing.
+      if (queue.type === 'mqtt_qos0') return [];
+      return (concerns(queue) && outcomeFor(queue, ...lifetimes, byVhost.get(vhost) ?? [], version)) || [];
+    });
   });
-  return { changed: judged.flatMap(({ changed }) => changed), losses: judged.flatMap(({ losses }) => losses) };
+  const contents = await facts.contents(outcomes.filter(({ keys }) => keys.length > 0));
+  return {
+    changed: outcomes.flatMap(({ queue: { vhost, name }, changed: keys }) =>
+      keys.length === 0 ? [] : { vhost, queue: name, keys },
+    ),
+    losses: outcomes.flatMap((outcome) => lossOf(outcome, contents.get(outcome)) ?? []),
+  };
 }
 
 /**
@@ -97,14 +143,12 @@ export async function refuseDeletions(
   writes: readonly PolicyWrite[],
   version: string,
   hint: string,
-  concerns?: Parameters<typeof judgePolicyWrites>[3],
+  concerns?: Concerns,
 ): Promise<void> {
   const { losses } = await judgePolicyWrites(api, writes, version, concerns);
   const deletions = losses.filter(({ messages = 0 }) => messages > 0);
   if (deletions.length > 0) throw new CheckFailed(lossLines('the new policies', deletions, 20).join('\n'), { hint });
 }
-
-const harmless: PolicyJudgement = { changed: [], losses: [] };
 
 /** Returns the policies that an import sets, in its order. Omits those that the server cannot read. */
 export function policyWritesOf({ objects }: { readonly objects: DefinedObjects }): readonly PolicyWrite[] {
@@ -117,103 +161,104 @@ export function policyWritesOf({ objects }: { readonly objects: DefinedObjects }
     );
   return [
     ...writes('policies', records('policies')),
-    ...writes(
-      'policies',
-      records('parameters')
-        .filter(({ component }) => component === 'policy')
-        .map(operatorPolicyOf),
-    ),
     ...writes('operator-policies', records('parameters').filter(isOperatorPolicy).map(operatorPolicyOf)),
   ];
 }
 
-function groupByVhost<Item extends Policy>(items: readonly Item[]): ReadonlyMap<string, readonly Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const { vhost = '' } = item;
-    if (groups.get(vhost)?.push(item) === undefined) groups.set(vhost, [item]);
-  }
-  return groups;
-}
+const groupByVhost = <Item extends Pick<Queue, 'vhost'>>(items: readonly Item[]) =>
+  Map.groupBy(items, ({ vhost = '' }) => vhost);
 
-/** Three requests instead of two for each virtual host. The reader returns undefined for one that does not exist. */
-async function readAllPolicies(api: ManagementApi) {
-  const [vhosts, own, operator] = await Promise.all([
-    listVhosts(api, ['name']),
-    listPolicies(api).then(groupByVhost),
-    listPolicies(api, undefined, 'operator-policies').then(groupByVhost),
-  ]);
-  const names = new Set(vhosts.map(({ name }) => name));
-  return (vhost: string) =>
-    names.has(vhost) ? { policies: own.get(vhost) ?? [], operatorPolicies: operator.get(vhost) ?? [] } : undefined;
-}
-
-async function judgeVhost(
-  api: ManagementApi,
-  vhost: string,
-  stored: VhostPolicies,
+/** Undefined if the writes change no value for the queue. */
+function outcomeFor(
+  queue: Tightening['queue'],
+  own: Lifetimes,
+  operator: Lifetimes,
   writes: readonly PolicyWrite[],
   version: string,
-  concerns: (queue: { readonly vhost: string; readonly name: string }) => boolean,
-): Promise<PolicyJudgement> {
-  const own = lifetimesOf(stored.policies, writes, 'policies');
-  const operator = lifetimesOf(stored.operatorPolicies, writes, 'operator-policies');
-  if ([...own.values(), ...operator.values()].every(({ from, until }) => from === 0 && until === none)) return harmless;
-  const queues = await listQueues(api, vhost, ['type', 'arguments', 'policy']);
-  const outcomes = queues.flatMap((queue) => {
-    const { name = '' } = queue;
-    if (!concerns({ vhost, name })) return [];
-    const user = { name, type: typeOfQueue(queue) };
-    const ofPolicy = choices(own, { ...user, reported: queue.policy }, version);
-    const ofOperator = choices(operator, { ...user, reported: queue.operator_policy }, version);
-    const before = mergeDefinitions(ofPolicy.before, ofOperator.before);
-    const [after, meanwhile] = [
-      merged(ofPolicy.after, ofOperator.after),
-      merged(ofPolicy.meanwhile, ofOperator.meanwhile),
-    ];
-    if (meanwhile.every((one) => isDeepStrictEqual(one, before))) return [];
-    const keys = [...new Set([before, ...after].flatMap((one) => Object.keys(one)))].filter((key) =>
-      after.some((one) => !isDeepStrictEqual(one[key], before[key])),
+) {
+  const ofPolicy = choices(own, { ...queue, reported: queue.policy }, version);
+  const ofOperator = choices(operator, { ...queue, reported: queue.operator_policy }, version);
+  const before = mergeDefinitions(ofPolicy.before?.definition, ofOperator.before?.definition);
+  const [after, meanwhile] = [
+    merged(ofPolicy.after, ofOperator.after),
+    merged(ofPolicy.meanwhile, ofOperator.meanwhile),
+  ];
+  if (meanwhile.every((one) => isDeepStrictEqual(one, before))) return undefined;
+  const changed = [...new Set([before, ...after].flatMap((one) => Object.keys(one)))].filter((key) =>
+    after.some((one) => !isDeepStrictEqual(one[key], before[key])),
+  );
+  const tightest = (all: readonly Settings[]) => tightestOf(all.map((one) => limitsOf(queue, one, before, version)));
+  const [old, last, passing] = [tightest([before]), tightest(after), tightest(meanwhile)];
+  // A length limit acts at once, even if the next write lifts it.
+  const limits = { ...last, 'max-length': passing['max-length'], 'max-length-bytes': passing['max-length-bytes'] };
+  const keys: Tightening['keys'] = [
+    ...limitKeys.filter((key) => limits[key] < old[key]),
+    ...(old.holdsDeadLetters && !passing.holdsDeadLetters ? (['dead-letter-strategy'] as const) : []),
+  ];
+  const shielded = tightest(merged([ofPolicy.before], ofOperator.meanwhile));
+  const kept = limitKeys.every((key) => shielded[key] >= old[key]) ? ofPolicy.before?.definition : undefined;
+  const priority = own.keys().reduce((highest, one) => Math.max(highest, one.priority), 0) + 1;
+  const isNamed = () =>
+    writes.some(
+      ({ kind, name, endsDeadLettering }) => endsDeadLettering && kind === 'policies' && name === ofPolicy.before?.name,
     );
-    const tightest = (all: readonly Settings[]) => tightestOf(all.map((one) => limitsOf(queue, one, version)));
-    const [old, last, passing] = [tightest([before]), tightest(after), tightest(meanwhile)];
-    // A length limit acts at once, even if the next write lifts it.
-    const limits = { ...last, 'max-length': passing['max-length'], 'max-length-bytes': passing['max-length-bytes'] };
-    const tighter = limitKeys.filter((key) => limits[key] < old[key]);
-    const shielded = tightest(merged([ofPolicy.before], ofOperator.meanwhile));
-    const kept = limitKeys.every((key) => shielded[key] >= old[key]) ? ofPolicy.before : undefined;
-    return { ...user, keys, limits, last, tighter, kept, losesRoute: old.deadLetters && !last.deadLetters };
+  const losesRoute = old.deadLetters && !last.deadLetters && !isNamed();
+  const switches = [switchText('policy', ofPolicy), switchText('operator policy', ofOperator)].flat();
+  const shield = kept && { priority, definition: kept };
+  return { queue, keys, limits, last, before, changed, losesRoute, switches, shield };
+}
+
+function lossOf(outcome: NonNullable<ReturnType<typeof outcomeFor>>, contents: Contents | undefined): Loss | undefined {
+  const { queue, limits, last, before, losesRoute, switches, shield } = outcome;
+  const hits = outcome.keys.flatMap((key) => {
+    const hit = lossAt(key, outcome, contents);
+    const isLifted = key !== 'dead-letter-strategy' && limits[key] < last[key];
+    return hit
+      ? { ...hit, key, text: hit.text + (isLifted ? ', before a later policy raises that limit again' : '') }
+      : [];
   });
-  const tightened = new Set(outcomes.flatMap(({ tighter }) => tighter));
-  const totals = { columns: `name,state,${countColumns}`, disable_stats: true, enable_queue_totals: true };
-  const [counts, samples] = await Promise.all([
-    tightened.size > 0 ? listInTime(api, vhost, totals) : undefined,
-    tightened.has('max-length-bytes')
-      ? listInTime(api, vhost, { columns: 'name,messages_ready,message_bytes_ready' })
-      : undefined,
-  ]);
-  const priority = [...own.keys()].reduce((highest, one) => Math.max(highest, one.priority), 0) + 1;
-  const losses = outcomes.flatMap(({ name, type, limits, last, tighter, kept, losesRoute }) => {
-    const hits = tighter.flatMap((key) => {
-      const hit = lossAt(key, limits, { ...counts?.get(name), type }, samples?.get(name));
-      const when = limits[key] < last[key] ? ', before a later policy raises that limit again' : '';
-      return hit ? { ...hit, text: hit.text + when } : [];
-    });
-    const all = losesRoute ? [...hits, lostRoute] : hits;
-    if (all.length === 0) return [];
-    const isKnown = all.every(({ messages }) => messages !== undefined);
-    const keys = [...(type === 'stream' ? tighter : []), ...(losesRoute ? ['dead-letter-exchange'] : [])];
-    return {
-      vhost,
-      queue: name,
-      text: `queue ${JSON.stringify(name)} in ${vhost}: ${all.map(({ text }) => text).join('; ')}`,
-      messages: isKnown ? Math.max(...all.map(({ messages }) => Number(messages))) : undefined,
-      isByLimit: hits.length > 0,
-      ...(keys.length > 0 && { lasting: { keys, shield: kept && { priority, definition: kept } } }),
-    };
-  });
-  const changed = outcomes.flatMap(({ name, keys }) => (keys.length === 0 ? [] : { vhost, queue: name, keys }));
-  return { changed, losses };
+  const all = losesRoute ? [...hits, lostRoute] : hits;
+  if (all.length === 0) return undefined;
+  const isKnown = all.every(({ messages }) => messages !== undefined);
+  const isStream = queue.type === 'stream';
+  const keys = [...(isStream ? hits.map(({ key }) => key) : []), ...(losesRoute ? ['dead-letter-exchange'] : [])];
+  const effect = [...all.map(({ text }) => text), ...switches].join('; ');
+  const route = Object.fromEntries(Object.entries(before).filter(([key]) => key.startsWith('dead-letter-')));
+  return {
+    vhost: queue.vhost,
+    queue: queue.name,
+    effect,
+    text: `queue ${JSON.stringify(queue.name)} in ${queue.vhost}: ${effect}`,
+    avoid: [
+      ...hits.map(({ key }) => remedies[isStream ? 'max-age' : key]),
+      ...(losesRoute
+        ? [`Only one policy applies to a queue. To keep the dead letters, that policy needs ${printJson(route)} too.`]
+        : []),
+    ],
+    messages: isKnown ? Math.max(...all.map(({ messages }) => Number(messages))) : undefined,
+    isByLimit: hits.length > 0,
+    ...(keys.length > 0 && { lasting: { keys, shield } }),
+  };
+}
+
+const lengthRemedy =
+  'To keep the messages, let consumers take them first, or raise the limit. A queue that already has overflow reject-publish keeps them too, and refuses new ones.';
+const remedies = {
+  'max-length': lengthRemedy,
+  'max-length-bytes': lengthRemedy,
+  expires: 'To keep the messages, start a consumer first, or give the queue a policy without expires.',
+  'max-age': 'To keep the messages of a stream, give it a policy with a longer retention.',
+  'dead-letter-strategy': 'To keep the dead letters, wait until their target has taken them.',
+};
+
+/** Says which policy a queue gets, if that may be another one. */
+function switchText(noun: string, { before, after }: ReturnType<typeof choices>): readonly string[] {
+  if (after.every((policy) => policy?.name === before?.name)) return [];
+  const shown = (policy: FullPolicy | undefined) => (policy ? `${noun} ${JSON.stringify(policy.name)}` : `no ${noun}`);
+  const next = after.map(shown).join(' or ');
+  if (after.length > 1)
+    return [`it would have ${next}, because priorities are equal or only RabbitMQ can match a pattern`];
+  return [`it would have ${next}${before ? ` instead of ${shown(before)}` : ''}`];
 }
 
 const lostRoute: Hit = {
@@ -238,7 +283,7 @@ function lifetimesOf(stored: readonly Policy[], writes: readonly PolicyWrite[], 
   return lifetimes;
 }
 
-/** The keys that a queue has from one kind of policy, and all that it may have after each write and in the end. */
+/** The policy of one kind that a queue has, and all that it may have after each write and in the end. */
 function choices(lifetimes: Lifetimes, queue: PolicyUser, version: string) {
   const candidates = candidatesFor([...lifetimes.keys()], queue, version);
   const spans = candidates.map((policy) => ({ policy, from: 0, until: none, ...lifetimes.get(policy) }));
@@ -252,25 +297,21 @@ function choices(lifetimes: Lifetimes, queue: PolicyUser, version: string) {
     return sure ? policies.filter(({ priority }) => priority >= sure.priority) : [...policies, undefined];
   };
   const first = possible(at(0));
-  const keysAt = (time: number) => {
+  const winnersAt = (time: number) => {
     const winners = possible(at(time));
     const isSame = winners.length === first.length && winners.every((policy) => first.includes(policy));
-    return (isSame ? [present] : winners).map((policy) => policy?.definition);
+    return isSame ? [present] : winners;
   };
   const times = new Set(spans.flatMap(({ from, until }) => [from, until]).filter((time) => time > 0 && time < none));
-  const after = keysAt(Math.max(0, ...times));
-  return { before: present?.definition, after, meanwhile: [...new Set([...after, ...[...times].flatMap(keysAt)])] };
+  const after = winnersAt(Math.max(0, ...times));
+  return { before: present, after, meanwhile: [...new Set([...after, ...[...times].flatMap(winnersAt)])] };
 }
 
-const merged = (policies: readonly (Settings | undefined)[], operator: typeof policies): readonly Settings[] =>
-  policies.flatMap((one) => operator.map((other) => mergeDefinitions(one, other)));
+const merged = (policies: readonly (FullPolicy | undefined)[], operator: typeof policies): readonly Settings[] =>
+  policies.flatMap((one) => operator.map((other) => mergeDefinitions(one?.definition, other?.definition)));
 
-/** The lines of a warning, with the largest losses first. */
-export const describeLosses = (losses: readonly Loss[], shown: number): readonly string[] =>
-  lossLines('Warning: this change', losses, shown, ' (--dry-run lists all)');
-
-/** `cause` begins the first line, and `hint` says where to see the queues that are not shown. */
-export function lossLines(cause: string, losses: readonly Loss[], shown: number, hint = ''): readonly string[] {
+/** `cause` begins the first line. The largest losses come first. */
+export function lossLines(cause: string, losses: readonly Loss[], shown: number): readonly string[] {
   const total = losses.reduce((sum, { messages = 0 }) => sum + messages, 0);
   const isKnown = losses.every(({ messages }) => messages !== undefined);
   const amount = total === 0 ? 'messages' : `${counted(total, 'message')}${isKnown ? '' : ' or more'}`;
@@ -278,12 +319,6 @@ export function lossLines(cause: string, losses: readonly Loss[], shown: number,
   return [
     `${cause} can remove ${amount} from ${counted(losses.length, 'queue')}:`,
     ...sorted.slice(0, shown).map(({ text }) => `  ${visible(text)}`),
-    ...andMore(losses.length - shown, '  ', hint),
+    ...andMore(losses.length - shown, '  '),
   ];
-}
-
-/** Returns the queues by name, or none after 10 s: one hung queue blocks the list, and must not block the change. */
-async function listInTime(api: ManagementApi, vhost: string, query: NonNullable<RequestOptions['query']>) {
-  const answer = await api.request('GET', path`queues/${vhost}`, { query, deadline: 10_000 }).catch(asUnknown);
-  return new Map(expectList<Queue>(api, answer ?? []).map((queue) => [queue.name, queue]));
 }

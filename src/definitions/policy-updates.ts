@@ -15,7 +15,7 @@ import { findRefusals } from '../versions/refusals/refusals.js';
 import { refusalsText } from './import-obstacles.js';
 import { fetchBroker } from './import-preview.js';
 import { type Effect, findEffects, idleKeyLines, subjectOf } from './policy-effects.js';
-import { judgePolicyWrites, type Loss } from './policy-losses.js';
+import type { PolicyWrite } from './policy-losses.js';
 
 export interface PolicyEdit {
   readonly kind: PolicyKind;
@@ -46,9 +46,7 @@ interface PolicyPlan {
   readonly updates: readonly PolicyUpdate[];
   /** True if some queues get another policy, because their type supports only the old or only the new keys. */
   readonly changesReach: boolean;
-  /** True if the effect is unknown, or if a tie can take a dead letter exchange away. */
-  readonly isDoubtful: boolean;
-  readonly losses: readonly Loss[];
+  readonly writes: readonly PolicyWrite[];
 }
 
 type Note = (line: string) => void;
@@ -75,7 +73,7 @@ export async function planPolicyUpdates(
   }
   if (changed.size === 0) {
     if (selected.length > 0) note('Nothing needs to change.');
-    return { updates: [], changesReach: false, isDoubtful: false, losses: [] };
+    return { updates: [], changesReach: false, writes: [] };
   }
   const { rabbitmq } = await cluster.version();
   await requireAccepted(api, [...changed.values()], edit, rabbitmq, note);
@@ -90,7 +88,7 @@ export async function planPolicyUpdates(
     const keys = edit.set.map(([key]) => key);
     for (const line of idleKeyLines(found, vhost, keys)) note(visible(line));
     for (const effect of isReshaped ? found : []) {
-      if (effect.switches === false && !('dead-letter-exchange' in effect.lost)) continue;
+      if (effect.switches === false) continue;
       effects.push(effect);
       note(visible(`Warning: ${subjectOf(effect, vhost)} ${effect.text}.`));
     }
@@ -100,15 +98,12 @@ export async function planPolicyUpdates(
     vhost: policy.vhost,
     name: policy.name,
     policy,
+    endsDeadLettering: edit.unset.includes('dead-letter-exchange'),
   }));
-  const { losses } = await judgePolicyWrites(api, writes, rabbitmq);
   return {
     updates: [...changed].map(([old, next]) => updateOf(api, edit.kind, old, next)),
     changesReach: effects.some(({ displaces }) => displaces),
-    isDoubtful: effects.some(
-      ({ switches, lost }) => switches === undefined || (switches && 'dead-letter-exchange' in lost),
-    ),
-    losses: losses.filter(({ isByLimit }) => isByLimit),
+    writes,
   };
 }
 

@@ -5,18 +5,43 @@ import { counted } from '../format/prose.js';
 import { duration } from '../format/time-text.js';
 import type { Settings } from '../queues/quorum/settings.js';
 import { lengthLimitsOf } from '../queues/rules/room.js';
-import { isServing } from '../queues/shards.js';
-import { withheldIn } from '../queues/withheld-messages.js';
 import { hasFeature } from '../versions/capabilities.js';
 
-export const limitKeys = ['max-length', 'max-length-bytes', 'message-ttl', 'expires', 'max-age'] as const;
+/** A tighter message-ttl is none of them: a message gets its deadline when it enters the queue. */
+export const limitKeys = ['max-length', 'max-length-bytes', 'expires', 'max-age'] as const;
 type LimitKey = (typeof limitKeys)[number];
 /** The limits beyond which a queue removes messages, with times in ms. Infinity means none. */
-type Limits = Readonly<Record<LimitKey, number>> & { readonly deadLetters: boolean };
+interface Limits extends Readonly<Record<LimitKey, number>> {
+  readonly deadLetters: boolean;
+  /** With the strategy at-least-once, the queue keeps dead letters until their target confirms them. */
+  readonly holdsDeadLetters: boolean;
+}
+
+/** A queue whose new limits may remove messages. */
+export interface Tightening {
+  readonly queue: Queue & { readonly vhost: string; readonly name: string; readonly type: string };
+  readonly keys: readonly (LimitKey | 'dead-letter-strategy')[];
+  readonly limits: Limits;
+}
+
+/** What a queue holds. A missing number is unknown. */
+export interface Contents {
+  /** All messages that no consumer has, and their size. */
+  readonly ready?: number;
+  readonly bytes?: number;
+  /** True if `bytes` comes from the mean size of earlier messages. */
+  readonly isEstimate?: boolean;
+  readonly deadLetters?: number;
+  readonly consumers?: number;
+  /** Of a stream, with the age of its oldest segment in ms. */
+  readonly segments?: number;
+  readonly age?: number;
+}
 
 export const none = Number.POSITIVE_INFINITY;
 
-export function limitsOf(queue: Queue, policy: Settings, version: string): Limits {
+/** The limits that act when the keys of `policy` replace those of `former`. */
+export function limitsOf(queue: Queue, policy: Settings, former: Settings, version: string): Limits {
   const { type, arguments: declared = {} } = queue;
   const given = (key: string) => [policy[key], declared[`x-${key}`]].filter((one) => one !== undefined);
   const policyReplacesArgument = (key: string) =>
@@ -28,14 +53,18 @@ export function limitsOf(queue: Queue, policy: Settings, version: string): Limit
         .slice(0, policyReplacesArgument(key) ? 1 : 2)
         .map(parse),
     );
-  const refuses = lengthLimitsOf(queue, policy, version).overflow !== 'drop-head';
+  const refusesWith = (keys: Settings) => lengthLimitsOf(queue, keys, version).overflow !== 'drop-head';
+  // A classic queue applies a new limit before it reads the new overflow.
+  const refuses = type !== 'stream' && refusesWith(policy) && (type === 'quorum' || refusesWith(former));
+  const deadLetters = given('dead-letter-exchange').length > 0;
   return {
     'max-length': refuses ? none : inForce('max-length'),
     'max-length-bytes': refuses ? none : inForce('max-length-bytes'),
-    'message-ttl': inForce('message-ttl'),
     expires: inForce('expires'),
     'max-age': inForce('max-age', ageInMs),
-    deadLetters: given('dead-letter-exchange').length > 0,
+    deadLetters,
+    holdsDeadLetters:
+      type === 'quorum' && deadLetters && refuses && given('dead-letter-strategy').at(-1) === 'at-least-once',
   };
 }
 
@@ -43,6 +72,7 @@ export const tightestOf = (all: readonly Limits[]) =>
   ({
     ...Object.fromEntries(limitKeys.map((key) => [key, Math.min(...all.map((one) => one[key]))])),
     deadLetters: all.every(({ deadLetters }) => deadLetters),
+    holdsDeadLetters: all.every(({ holdsDeadLetters }) => holdsDeadLetters),
   }) as Limits;
 
 const ageSeconds: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, D: 86_400, M: 2_592_000, Y: 31_536_000 };
@@ -55,35 +85,33 @@ export interface Hit {
   readonly messages: number | undefined;
 }
 
-/** `sample` has the statistics. Undefined if the queue is within the limit. */
-export function lossAt(key: LimitKey, limits: Limits, queue: Queue, sample: Queue = {}): Hit | undefined {
-  const limit = limits[key];
-  const unknown = (text: string): Hit => ({ text, messages: undefined });
-  if (queue.type === 'stream') return unknown(`${key} would delete the older segments, whose size is unknown`);
-  if (!isServing(queue.state) || queue.messages_ready === undefined)
-    return unknown(`${key} gets tighter, and the number of messages is unknown`);
-  // Withheld messages count against a limit, and are dropped like ready ones.
-  const ready = queue.messages_ready + withheldIn(queue);
+/** Undefined if the queue keeps all its messages. */
+export function lossAt(key: Tightening['keys'][number], { queue, limits }: Tightening, contents: Contents = {}) {
+  const { ready, bytes, deadLetters, consumers, segments, age } = contents;
+  const hit = (text: string, messages?: number): Hit | undefined =>
+    messages === undefined || messages > 0 ? { text, messages } : undefined;
   if (ready === 0) return undefined;
+  if (key === 'dead-letter-strategy') {
+    const held = deadLetters === undefined ? 'dead letters' : counted(deadLetters, 'dead letter');
+    return hit(`the end of dead-letter-strategy at-least-once would delete its unconfirmed ${held}`, deadLetters);
+  }
+  const limit = limits[key];
+  if (queue.type === 'stream') {
+    // Retention deletes whole segments, and never the newest.
+    const reached = key === 'max-age' ? age : bytes;
+    if (segments === 1 || (reached ?? none) <= limit) return undefined;
+    const all = ready === undefined ? 'messages' : counted(ready, 'message');
+    return hit(`${key} ${reached === undefined ? 'could' : 'would'} delete the older segments of its ${all}`);
+  }
+  if (ready === undefined) return hit(`${key} gets tighter, and the number of messages is unknown`);
   const [all, verb] = [counted(ready, 'message'), limits.deadLetters ? 'dead-letter' : 'delete'];
   if (key === 'expires')
-    return {
-      text: `expires would delete it with its ${all} once it is unused for ${duration(limit / 1000)}`,
-      messages: ready,
-    };
-  // A message gets its deadline when it enters the queue.
-  if (key === 'message-ttl')
-    return {
-      text: `message-ttl would ${verb} new messages that wait ${duration(limit / 1000)} behind its ${all}`,
-      messages: 0,
-    };
-  if (key === 'max-length')
-    return ready > limit
-      ? { text: `max-length would ${verb} ${ready - limit} of ${all}`, messages: ready - limit }
-      : undefined;
-  const { messages_ready: sampled, message_bytes_ready: bytes } = sample;
-  if (!sampled || typeof bytes !== 'number')
-    return unknown(`${key} could ${verb} some of ${all}, whose size is unknown`);
-  const excess = ready - Math.floor((limit * sampled) / bytes);
-  return excess > 0 ? { text: `${key} would ${verb} about ${excess} of ${all}`, messages: excess } : undefined;
+    return hit(
+      `expires would delete it with its ${all} once it is unused for ${duration(limit / 1000)}`,
+      consumers ? 0 : ready,
+    );
+  if (key === 'max-length') return hit(`max-length would ${verb} ${ready - limit} of ${all}`, ready - limit);
+  if (bytes === undefined) return hit(`${key} could ${verb} some of ${all}, whose size is unknown`);
+  const excess = bytes <= limit ? 0 : ready - Math.floor((limit * ready) / bytes);
+  return hit(`${key} would ${verb} about ${excess} of ${all}`, excess);
 }

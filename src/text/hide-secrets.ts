@@ -212,13 +212,6 @@ export function hideInErlangConfig(file: string): HiddenConfig {
 export const hideInLog = (log: string, known: readonly string[]): string =>
   hideInBrokerOutput(hidePrivateKeys(log), known).replace(/(cookie hash *: *)\S+/g, `$1${hidden}`);
 
-/** Cuts off a node tool's usage error or crash: both repeat the arguments, in any encoding and shortened at any place. */
-export const hideArgumentDump = (output: string): string =>
-  output.replace(
-    /(Arguments given:|Stack trace:|\*\* \(|^\{:(?!no_such_vhost)|^\{\{|SUDO_COMMAND).*/ms,
-    'The rest of the output is not shown, because it may contain a password.\n',
-  );
-
 /** A broken line has no reliable end of a value, so everything after the start of a secret is masked. */
 export function hideInBrokenToml(line: string): string {
   // A line without a key may continue a secret, or belong to a file that is not a config file at all.

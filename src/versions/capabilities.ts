@@ -60,6 +60,8 @@ export const features = {
   join_restarts_application: { since: '3.13.0' },
   // check_local_alarms_command.ex: later a deprecated no-op.
   local_alarms_check: { until: '4.3.0' },
+  // rabbit_json.erl uses jsx, which accepts comments and trailing commas.
+  lenient_json: { until: '3.11.0' },
   // 4.0 removed classic queue mirroring: its commands are no-ops or absent; sync_queue and cancel_sync_queue are gone.
   mirrored_queues: { until: '4.0.0' },
   // list_policies_with_classic_queue_mirroring_command.ex and related commands: later they fail with undef.

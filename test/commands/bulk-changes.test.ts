@@ -1,5 +1,6 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
+import { systemClock } from '../../src/async/clock.js';
 import { parseFilter } from '../../src/cli/flags/list.js';
 import { parseNamePattern, wildcardAdvice } from '../../src/cli/flags/name-pattern.js';
 import { parseInput } from '../../src/cli/parse.js';
@@ -116,16 +117,24 @@ describe('update_policy', () => {
 
   it.each([
     ['max-length', 0, {}, /delete 5 of 5 messages/],
-    ['max-length', 2, {}, /^$/],
-    ['max-length', 0, { name: 'b' }, /^$/],
-    ['max-length', 0, { arguments: { 'x-overflow': 'reject-publish' } }, /^$/],
     ['max-length', 0, { arguments: { 'x-dead-letter-exchange': '' } }, /dead-letter 5 of/],
     ['max-length', 0, { state: 'down', messages_ready: 0 }, /number of messages is unknown/],
     ['max-length-bytes', 20, { message_bytes_ready: 50 }, /about 3 of 5/],
     ['max-length-bytes', 20, {}, /size is unknown/],
-    ['message-ttl', 300, {}, /wait 0.3 s/],
-    ['message-ttl', 300, { arguments: { 'x-message-ttl': 100 } }, /^Warning: .* x-message-ttl = 100 overrides it.$/],
     ['expires', 60_000, {}, /delete it with its 5 messages/],
+  ])('in a script, refuses %s=%d for a queue with %j, and says %s', async (key, value, queue, says) => {
+    const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
+    const tighter = given(limit, { set: [[key, value]] }, [{ ...full, ...queue }]);
+    const { error, seen } = await runCommand(updatePolicy, tighter).finally(() => sleep.mockRestore());
+    expect([error?.hint, writes(seen)]).toEqual([expect.stringMatching(says), []]);
+  });
+
+  it.each([
+    ['max-length', 2, {}, /^$/],
+    ['max-length', 0, { name: 'b' }, /^$/],
+    ['max-length', 0, { arguments: { 'x-overflow': 'reject-publish' } }, /^$/],
+    ['message-ttl', 300, {}, /^$/],
+    ['message-ttl', 300, { arguments: { 'x-message-ttl': 100 } }, /^Warning: .* x-message-ttl = 100 overrides it.$/],
   ])('in a script, sets %s=%d for a queue with %j, and says %s', async (key, value, queue, says) => {
     const { notes, seen } = await runCommand(
       updatePolicy,
@@ -134,25 +143,25 @@ describe('update_policy', () => {
     expect([notes.join('\n'), writes(seen).length]).toEqual([expect.stringMatching(says), 1]);
   });
 
-  it('in a script, warns and writes if a hung queue blocks the counts', async () => {
+  it('in a script, refuses if a hung queue blocks the counts', async () => {
     const tighter = given(limit, { set: [['max-length', 0]] });
     const list = ({ query }: { query: object }) =>
       'enable_queue_totals' in query ? Promise.reject(new TimedOut('no answer')) : [full];
-    const { notes, seen } = await runCommand(updatePolicy, {
+    const { error, seen } = await runCommand(updatePolicy, {
       ...tighter,
       answers: { ...tighter.answers, 'GET queues/%2F': list },
     });
-    expect([notes.at(-1), writes(seen).length]).toEqual([expect.stringContaining('is unknown'), 1]);
+    expect([error?.hint, writes(seen)]).toEqual([expect.stringContaining('is unknown'), []]);
   });
 
   it('asks on a terminal before it deletes messages', async () => {
     const tighter = given(limit, { set: [['max-length', 0]] }, [full]);
-    const { notes, seen } = await runCommand(updatePolicy, {
+    const { error, seen } = await runCommand(updatePolicy, {
       ...tighter,
       interactive: true,
       confirm: async () => false,
     });
-    expect([notes.at(-1), writes(seen)]).toEqual(['Nothing was updated.', []]);
+    expect([error?.message, writes(seen)]).toEqual(['not confirmed, so nothing was changed', []]);
   });
 
   it('writes nothing if the policy has the values', async () => {

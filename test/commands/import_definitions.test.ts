@@ -219,7 +219,7 @@ describe('the importing user', () => {
   it('gets a note about new virtual hosts if rabbitctl cannot parse the imported file', async () => {
     const lists = [[{ name: 'old' }], [{ name: 'old' }, { name: 'new' }]];
     const { seen, notes } = await run({ 'GET vhosts': () => lists.shift() }, '{"vhosts":[{"name":"new"}],}');
-    expect([deletions(seen), notes[1]]).toEqual([[], expect.stringContaining('unless the file sets others: new.')]);
+    expect([deletions(seen), notes[0]]).toEqual([[], expect.stringContaining('unless the file sets others: new.')]);
   });
 
   it('gets a note, not an error, if the permissions cannot be revoked', async () => {

@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
 import { parseUris, urisWithPasswords } from '../../src/cli/flags/links.js';
-import { hideInToolOutput } from '../../src/cli/support/links.js';
 import declareShovel from '../../src/commands/declare_shovel.js';
 import declareUpstream from '../../src/commands/declare_upstream.js';
 import declareSharded from '../../src/commands/declare-sharded-queue.js';
 import deleteSharded from '../../src/commands/delete-sharded-queue.js';
+import setGlobalParameter from '../../src/commands/set_global_parameter.js';
 import setParameter from '../../src/commands/set_parameter.js';
 import { DataError, NotFound, NotOverHttp } from '../../src/errors.js';
 import { errorText } from '../../src/format/error-text.js';
@@ -68,51 +68,25 @@ it('an error about invalid JSON does not quote a password', async () => {
 describe('set_parameter without HTTP', () => {
   const json = '{"uri":"u:SEC/RET@h"}';
 
-  it.each([
-    [json, []],
-    ['-', ['eval']],
-  ])('uses eval only for stdin: %s', async (value, commands) => {
-    const refusal = new NotOverHttp('no HTTP');
-    const { passed, error } = await runCommand(setParameter, {
-      args: { component_name: 'shovel', name: 'x', value: jsonText(value, 'value') },
-      answers: { 'PUT parameters/shovel/%2F/x': refusal },
-      stdin: Buffer.from(json),
-    });
-    expect(passed.map((call) => call?.command)).toEqual(commands);
-    expect(error === refusal).toBe(value === json);
-  });
+  const refusal = new NotOverHttp('no HTTP');
+  const answers = { 'PUT parameters/shovel/%2F/x': refusal, 'PUT global-parameters/x': refusal };
 
   it.each([
-    [`Setting runtime parameter "x" for component "shovel" to "\n${json}" in vhost "/" ...\n`, 'BANNER\n'],
-    ['Error:\nValidation failed\n\n"u:SEC/RET@h" not a valid URI: {no_scheme,\n  ["SEC"]}\n', 'no scheme\n'],
-    [`requires the 'rabbit' app to be running\nArguments given:\n\tset_parameter ${json}`, 'app to be running'],
-    ['Error:\n{:badarg, [{:erlang, :list_to_integer, [~c"SEC"]}]}', 'not shown'],
-    ['Error:\n{:no_such_vhost, "v"}', '{:no_such_vhost, "v"}'],
-  ])('hides the password in the output %j', async (output, kept) => {
-    let shown = '';
-    const tool = hideInToolOutput(
-      {
-        kind: 'passed',
-        async start(sink) {
-          for (const byte of Buffer.from(output)) await sink('stderr', Buffer.of(byte));
-          return 69;
-        },
-      },
-      'BANNER',
-    );
-    const code = await tool.start((_, chunk) => {
-      shown += chunk;
-    });
-    expect([code, shown]).toEqual([69, expect.stringContaining(kept)]);
-    expect(shown).not.toMatch(/SEC|RET/);
+    [setParameter, json],
+    [setParameter, '-'],
+    [setParameter, '{"password":1234}'],
+    [setGlobalParameter, json],
+  ])('sends a value that may have a password through stdin (%#)', async (command, value) => {
+    const args = { component_name: 'shovel', name: 'x', value: jsonText(value, 'value') };
+    const { passed, error } = await runCommand(command, { args, answers, stdin: Buffer.from(json) });
+    const encoded = Buffer.from(value === '-' ? json : value).toString('base64');
+    expect(passed).toMatchObject([{ command: 'eval', forward: [], input: expect.stringContaining(encoded) }]);
+    expect(error).not.toBe(refusal);
   });
 
-  it('stays a node tool for -o json, and hides the arguments in a hint', async () => {
-    const start = () => Promise.reject(new DataError('stopped', { hint: `Arguments given: ${json}` }));
-    const asTable = () => ({ kind: 'passed', start }) as const;
-    const tool = hideInToolOutput({ kind: 'passed', start, asTable }, '');
-    expect(tool.asTable).toBe(asTable);
-    await expect(tool.start(() => {})).rejects.toMatchObject({ hint: expect.not.stringContaining('SEC') });
+  it.each([setParameter, setGlobalParameter])('leaves another value to the node tool (%#)', async (command) => {
+    const args = { component_name: 'shovel', name: 'x', value: jsonText('{"uri":"amqp://h"}', 'value') };
+    expect(await runCommand(command, { args, answers })).toMatchObject({ passed: [], error: refusal });
   });
 
   it('--debug hides the value', () => {

@@ -77,20 +77,6 @@ describe('all policies that mirror', () => {
     ]);
   });
 
-  it('are kept if a warning of lost messages would be hidden, unless --yes is given', async () => {
-    const answers = {
-      ...both,
-      ...changed,
-      'GET policies': [policy('mixed', { ...ha, 'max-length': 5 })],
-      'GET queues/a%20b': [{ vhost: 'a b', name: 'orders', type: 'quorum', durable: true, arguments: {} }],
-    };
-    const { error, seen } = await runCommand(remove, { rabbitmq, answers, hidesNotes: true });
-    expect(error?.hint).toMatch(/deletes messages: .*orders/);
-    expect(requests(seen).filter((request) => !request.startsWith('GET'))).toEqual([]);
-    const confirmed = await runCommand(remove, { rabbitmq, answers, hidesNotes: true, flags: { yes: true } });
-    expect(requests(confirmed.seen)).toContain('PUT policies/a%20b/mixed');
-  });
-
   it('may be hidden from the user, so the check does not pass', async () => {
     const none = { 'GET policies': [], 'GET operator-policies': [] };
     const answers = { ...none, 'GET whoami': { name: 'shop', tags: ['policymaker'] } };

@@ -1,10 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { jsonText } from '../../src/cli/flags/input.js';
 import clearPolicy from '../../src/commands/clear_policy.js';
-import setPolicy from '../../src/commands/set_policy.js';
 import { planPolicyUpdates } from '../../src/definitions/policy-updates.js';
-import { deadLetterWarnings, previewPolicy } from '../../src/definitions/single-policy.js';
-import { TimedOut } from '../../src/errors.js';
+import { previewPolicy } from '../../src/definitions/single-policy.js';
 import { type Answers, fakeApi, requests, runCommand } from './fakes.js';
 
 const keepDead = {
@@ -98,10 +95,10 @@ describe('a dry run', () => {
 });
 
 it.each([
-  [{ novelty: 1 }, 2, { changesReach: false, isDoubtful: true }],
+  [{ novelty: 1 }, 2, { changesReach: false }],
   [{ 'ha-sync-batch-size': 5 }, 2, { changesReach: true }],
-  [{}, 0, { changesReach: false, isDoubtful: true }],
-  [{}, -2, { changesReach: false, isDoubtful: false }],
+  [{}, 0, { changesReach: false }],
+  [{}, -2, { changesReach: false }],
 ])('update_policy beside a policy with %j, to the priority %i', async (keys, priority, expected) => {
   const policies = [
     { ...keepDead, definition: { ...keepDead.definition, ...keys } },
@@ -115,36 +112,4 @@ it.each([
   });
   const edit = { kind: 'policies', vhost: '/', name: 'new', pattern: undefined, set: [], unset: [], priority } as const;
   expect(await planPolicyUpdates(cluster, note, edit)).toMatchObject(expected);
-});
-
-describe('the real command', () => {
-  const deadLetters = { vhost: '/', name: 'orders.dead', type: 'classic' };
-  const onlyOrders = { ...keepDead, pattern: '^orders$' };
-  const twoRoutes = [
-    onlyOrders,
-    { ...keepDead, name: 'last', pattern: 'dead$', definition: { 'dead-letter-exchange': 'parked' } },
-  ];
-
-  it('only writes in a script', async () => {
-    const args = { name: 'new', pattern: '^ord', definition: jsonText('{"queue-version":2}', 'definition') };
-    const { seen, notes } = await runCommand(setPolicy, { args, answers: { 'PUT policies/%2F/new': undefined } });
-    expect([requests(seen), notes]).toEqual([['PUT policies/%2F/new'], []]);
-  });
-
-  it.each([
-    [other, 'new', {}, `update_policy --set 'dead-letter-exchange="dlx"' new`],
-    [undefined, 'dead', {}, `set_policy --priority 0 --apply-to all dead '^ord' '{"dead-letter-exchange":"dlx"}'`],
-    [other, 'new', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': [onlyOrders] }, 'clear_policy new'],
-    [other, 'new', { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': twoRoutes }, 'clear_policy new'],
-    [
-      other,
-      'dead',
-      { 'GET queues/%2F': [orders, deadLetters], 'GET policies/%2F': [onlyOrders] },
-      `all dead '^orders$'`,
-    ],
-    [{ ...other, definition: { novelty: 1 } }, 'new', {}, 'clear_policy new'],
-    [other, 'new', { 'GET queues/%2F': new TimedOut('slow') }, 'were not compared: slow'],
-  ])('says how to get the dead letter exchange back', async (policy, name, answers, text) => {
-    expect((await deadLetterWarnings(contextOf(answers, name), policy)).at(-1)).toContain(text);
-  });
 });

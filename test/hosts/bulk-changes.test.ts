@@ -77,6 +77,9 @@ function describeChanges(lab: () => Lab): void {
   test('update_policy asks before a new key takes the policy away from a queue', async () => {
     const line = ['update_policy', 'limit', '-p', shop, '--set', 'delivery-limit=5'];
     const warning = `1 queue in ${shop} (orders) would have no policy instead of policy "limit"`;
+    const lostRoute = expect.stringContaining('would lose its dead letter exchange');
+    expect(await operator.run(...line, '--yes')).toMatchObject({ code: 69, stderr: lostRoute });
+    line.push('--allow-message-loss');
     expect(await operator.run(...line)).toMatchObject({ code: 64, stderr: expect.stringContaining(warning) });
     expect(await operator.run(...line, '--yes')).toMatchObject({ code: 0 });
     const applied = async () => (await operator.run('list_queues', '-p', shop, 'name', 'policy', '-s')).stdout;

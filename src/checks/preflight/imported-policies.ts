@@ -1,7 +1,9 @@
 import { printJson } from '../../api/json.js';
+import { systemClock } from '../../async/clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { DefinedObjects } from '../../definitions/defined-objects.js';
-import { judgePolicyWrites, type Loss, lossLines, policyWritesOf } from '../../definitions/policy-losses.js';
+import { factsOverHttp } from '../../definitions/policy-facts.js';
+import { judgeByFacts, type Loss, lossLines, policyWritesOf } from '../../definitions/policy-losses.js';
 import { CliError, Interrupted } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { exactPatterns } from '../../queues/quorum/policies.js';
@@ -11,14 +13,16 @@ import { uncheckedBlocker, type Verdict } from './verdict.js';
 
 /** Blocks a run whose import of these definitions would cost existing queues their messages or dead letter exchange. */
 export async function importedPolicyVerdicts(
-  cluster: Pick<Cluster, 'api' | 'version'>,
+  cluster: Pick<Cluster, 'api' | 'version' | 'answering'>,
   objects: DefinedObjects,
 ): Promise<readonly Verdict[]> {
   const common = { check: 'policies', override: 'message-loss' } as const;
   const writes = policyWritesOf({ objects });
   if (writes.length === 0) return [];
   try {
-    const { losses } = await judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq);
+    const fresh = { node: () => cluster.answering(), sleep: systemClock.sleep };
+    const facts = factsOverHttp(cluster.api, async () => (await cluster.version()).rabbitmq, fresh);
+    const { losses } = await judgeByFacts(facts, writes);
     if (losses.length === 0) return [];
     const problem = lossLines('the imported policies', losses, 20).join('\n');
     const advice = adviceFor(losses);

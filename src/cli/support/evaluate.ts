@@ -1,4 +1,6 @@
+import type { Node } from '../../cluster/cluster.js';
 import { CheckFailed } from '../../errors.js';
+import type { PassThroughResult } from '../../format/result.js';
 import type { Context, NodeToolOptions } from '../context.js';
 import { combineFailures, type NodeToolFailure } from '../node-tool.js';
 import { neverStarted, throwIfNodeDown } from '../node-tool-failover.js';
@@ -8,6 +10,8 @@ interface Evaluation {
   readonly expression: string;
   /** Sends the expression through stdin. */
   readonly isSecret?: boolean;
+  /** Uses erl_call where the machine allows it, for a question before another call of the node tool. */
+  readonly isQuick?: boolean;
   /** Why HTTP cannot answer. */
   readonly httpError: unknown;
 }
@@ -18,7 +22,7 @@ interface Evaluation {
  */
 export async function evaluateOnAnyNode(
   { cluster, settings, nodeTool }: Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool'>,
-  { expression, isSecret, httpError }: Evaluation,
+  { expression, isSecret, isQuick, httpError }: Evaluation,
 ): Promise<string> {
   const guarded = `case rabbit:is_running() of false -> ${stopped}; true -> ${expression} end.`.replace(/\n\s*/g, ' ');
   const call: NodeToolOptions = isSecret ? { input: `${guarded}\n`, forward: [] } : { forward: [guarded] };
@@ -27,7 +31,8 @@ export async function evaluateOnAnyNode(
     const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
     const text = (stream: keyof typeof output) => Buffer.concat(output[stream]).toString().trim();
     try {
-      const tool = throwIfNodeDown(nodeTool({ ...call, node, command: 'eval' }), node.name, true);
+      const passed = isQuick && !isSecret ? ownEval(node, guarded) : nodeTool({ ...call, node, command: 'eval' });
+      const tool = throwIfNodeDown(passed, node.name, true);
       const exitCode = await tool.start((stream, chunk) => void output[stream].push(chunk));
       if (exitCode !== 0)
         throw new CheckFailed(`rabbitmqctl eval failed on ${node.name} with code ${exitCode}`, {
@@ -46,6 +51,15 @@ export async function evaluateOnAnyNode(
   }
   throw combineFailures(httpError, failures);
 }
+
+const ownEval = (node: Node, expression: string): PassThroughResult => ({
+  kind: 'passed',
+  async start(sink) {
+    const output = await node.tool('rabbitmqctl', ['eval', expression], { quiet: true, deadline: 120_000 });
+    for (const stream of ['stderr', 'stdout'] as const) await sink(stream, Buffer.from(output[stream]));
+    return output.code;
+  },
+});
 
 const stopped = 'application_stopped';
 

@@ -4,10 +4,9 @@ import { getParameter, putParameter } from '../../api/parameters.js';
 import { mapNotFound, noSuchVhost } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { sameArguments } from '../../api/topology.js';
-import { AlreadyExists, CheckFailed, CliError, DataError, NotFound } from '../../errors.js';
-import type { PassThroughResult } from '../../format/result.js';
+import { AlreadyExists, CheckFailed, DataError, NotFound } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
-import { hideArgumentDump, hideInBrokerOutput, hideInJson } from '../../text/hide-secrets.js';
+import { hideInBrokerOutput, hideInJson, isSecretKey } from '../../text/hide-secrets.js';
 import { hasFeature } from '../../versions/capabilities.js';
 
 const kinds = {
@@ -66,7 +65,8 @@ export async function updateUpstream(api: ManagementApi, vhost: string, name: st
 
 // The URIs of shovels and upstreams contain passwords. Banners, JSON errors and the server's refusals would repeat them.
 
-export const hasPassword = (json: string): boolean => hideInJson(json) !== json;
+/** A secret key counts whatever its value is, such as a number or an object. */
+export const hasPassword = (json: string): boolean => hideInJson(json) !== json || isSecretKey(json);
 
 /** Shortens the URIs in a parameter's value as the node's own banner does. Asks for the version only if it matters. */
 export async function valueInBanner(
@@ -102,28 +102,4 @@ export async function withoutPasswords<T>(json: string, request: Promise<T>): Pr
     }
     throw thrown;
   }
-}
-
-/** Holds back the output of a node tool that sets a parameter until it ends, and prints it without passwords. */
-export function hideInToolOutput(tool: PassThroughResult, banner: string): PassThroughResult {
-  return {
-    ...tool,
-    async start(sink) {
-      const output = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] };
-      const code = await tool
-        .start((stream, chunk) => void output[stream].push(chunk))
-        .catch((error: unknown) => {
-          // With --retry, the tool's message about a stopped application arrives as a hint.
-          if (error instanceof CliError) Object.assign(error, { hint: error.hint && hideArgumentDump(error.hint) });
-          throw error;
-        });
-      for (const stream of ['stdout', 'stderr'] as const) {
-        const text = Buffer.concat(output[stream]).toString();
-        const parts = text.split(/Setting (?:global )?runtime parameter ".*" (?:in vhost|to) ".*?" \.\.\./s);
-        const shown = parts.map((part) => hideInBrokerOutput(hideArgumentDump(part))).join(banner);
-        if (shown !== '') await sink(stream, Buffer.from(shown));
-      }
-      return code;
-    },
-  };
 }

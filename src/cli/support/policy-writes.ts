@@ -1,17 +1,19 @@
-import { LoginRefused } from '../../api/errors.js';
-import type { PolicyDefinition } from '../../api/policies.js';
+import { listPolicies, type PolicyKind, parsePolicy } from '../../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../../api/refusals.js';
+import { systemClock } from '../../async/clock.js';
 import type { NodeVersion } from '../../cluster/cluster.js';
-import type { Loss, PolicyWrite } from '../../definitions/policy-losses.js';
-import type { PolicyContext } from '../../definitions/single-policy.js';
-import { asUnknown, CliError, UsageError } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import type { Loss as SideEffect } from '../../queues/loss.js';
-import { withQuorumQueueHint } from '../../queues/mirroring.js';
+import { isServerError } from '../../cluster/fallback.js';
+import { operatorPolicyOf } from '../../definitions/document.js';
+import { factsFromNode, factsOverHttp, factsQuestion, type PolicyFacts } from '../../definitions/policy-facts.js';
+import { judgeByFacts, type PolicyWrite } from '../../definitions/policy-losses.js';
+import { CheckFailed, CliError, DataError, TimedOut } from '../../errors.js';
+import type { Loss } from '../../queues/loss.js';
+import { withoutMirroring, withQuorumQueueHint } from '../../queues/mirroring.js';
 import { lines } from '../../text/advice.js';
+import { hasFeature } from '../../versions/capabilities.js';
 import { nearestPolicyKey, policyKeys } from '../../versions/refusals/accepted-keys.js';
 import type { Context } from '../context.js';
-import { invokedTool } from '../program.js';
+import { erlangBinary, evaluateOnAnyNode } from './evaluate.js';
 
 /** Throws the server's refusal of a policy with the message and the exit code of rabbitmqctl. */
 export const explainRefusedPolicy = (vhost: string, version: () => Promise<NodeVersion>) => (error: unknown) =>
@@ -29,102 +31,128 @@ function withNearestKeys(error: unknown): unknown {
   return guesses.length === 0 ? error : Object.assign(error, { hint: lines(...guesses, error.hint ?? false) });
 }
 
-/** Ask before the write, and print after it. Without a policy, the warnings are about clearing it. Scripts get none. */
-export const policyWarnings = async (context: PolicyContext & { onTerminal: boolean }, policy?: PolicyDefinition) =>
-  context.onTerminal ? (await import('../../definitions/single-policy.js')).deadLetterWarnings(context, policy) : [];
+type WriteContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool' | 'signal'>;
 
-/** What writing these policies in this order would cost the existing queues, for the gate. Throws if that is unknown. */
-export async function policyLosses(
-  { cluster }: Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool'>,
-  writes: readonly PolicyWrite[],
-): Promise<readonly SideEffect[]> {
-  if (writes.length === 0) return [];
-  const { judgePolicyWrites } = await import('../../definitions/policy-losses.js');
-  const { losses } = await judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq);
-  return losses.map(({ vhost, queue, text }) => ({
-    object: `queue ${JSON.stringify(queue)} in virtual host ${JSON.stringify(vhost)}`,
-    effect: text.slice(`queue ${JSON.stringify(queue)} in ${vhost}: `.length),
-  }));
+/** What writing these policies in this order would cost the existing queues, for the gate. Throws API errors. */
+export const policyLosses = async (context: WriteContext, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> =>
+  writes.length === 0 ? [] : judge(httpFacts(context), writes);
+
+/** For `sideEffects`. The policy is cleared if `write` has none, and its dead letter exchange is meant to go with it. */
+export function lossesOfWrite(context: WriteContext, write: PolicyWrite, httpError: unknown): Promise<readonly Loss[]> {
+  const { vhost, name, policy } = write;
+  const writes = [{ ...write, endsDeadLettering: policy === undefined }];
+  if (httpError === undefined) return policyLosses(context, writes);
+  const pattern = erlangBinary(policy?.pattern ?? '(?!)');
+  const expression = factsQuestion({ vhost: erlangBinary(vhost), name: erlangBinary(name), pattern });
+  return judgeOnNode(context, expression, httpError, async () => writes);
 }
 
-interface WriteContext extends Pick<PolicyContext, 'cluster' | 'note'> {
-  readonly flags: { readonly 'dry-run'?: boolean | undefined };
-  readonly interactive: boolean;
-  confirm(question: string): Promise<boolean>;
+type PolicyLine = Parameters<typeof parsePolicy>[0] & {
+  readonly args: { readonly name: string };
+  readonly flags: { readonly vhost: string; readonly 'allow-message-loss'?: boolean };
+};
+
+/** For the commands that set one policy. Throws DataError instead of naming the losses of a policy that the server would refuse. */
+export async function lossesOfSetting(context: WriteContext & PolicyLine, kind: PolicyKind, httpError: unknown) {
+  const policy = unlessInvalid(() => parsePolicy(context));
+  if (policy === undefined) return [];
+  const [{ name }, { vhost, 'allow-message-loss': isAllowed }] = [context.args, context.flags];
+  const losses = await lossesOfWrite(context, { kind, vhost, name, policy }, httpError);
+  if (losses.length > 0 && httpError === undefined && !isAllowed) {
+    const { requireAcceptedPolicy } = await import('../../definitions/dry-run.js');
+    const section = kind === 'policies' ? kind : 'operator_policies';
+    await requireAcceptedPolicy(context.cluster.api, section, { ...policy, name, vhost });
+  }
+  return losses;
 }
 
-/** Warns of the messages that the writes would cost, or that this is unknown, and asks on a terminal. Throws UsageError unless confirmed. */
-export async function confirmPolicyWrites(
+/** Invalid input deletes nothing, and `run` reports it after the banner. */
+export function unlessInvalid<T>(parse: () => T): T | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof DataError) return undefined;
+    throw error;
+  }
+}
+
+/** The commands for parameters can write operator policies; the broker refuses the component `policy`. No value clears one. */
+export async function lossesOfParameter(
   context: WriteContext,
-  writes: readonly PolicyWrite[],
-  question: string,
-  counts: (loss: Loss) => boolean = () => true,
-): Promise<void> {
-  if (writes.length === 0) return;
-  const { cluster, flags, note } = context;
-  const { describeLosses, judgePolicyWrites } = await import('../../definitions/policy-losses.js');
-  const doubts = new Set<string>();
-  const doubt = (error: unknown) => {
-    // The write would fail in the same way, and each failed login can count towards a lockout.
-    if (error instanceof LoginRefused && error.credentialsGiven) throw error;
-    asUnknown(error);
-    doubts.add((error as Error).message);
-  };
-  const judge = async () =>
-    judgePolicyWrites(cluster.api, writes, (await cluster.version()).rabbitmq, undefined, doubt);
-  const losses = (await judge().catch(doubt))?.losses.filter(counts) ?? [];
-  for (const reason of doubts)
-    note(visible(`Warning: the effect of the policies on existing queues is unknown: ${reason}`));
-  if (losses.length > 0)
-    for (const line of describeLosses(losses, flags['dry-run'] ? losses.length : 20)) note(visible(line));
-  if (losses.length + doubts.size > 0) await ask(context, question);
-}
-
-/** For a file that rabbitctl cannot read, but an old broker may. Throws UsageError unless confirmed. */
-export async function confirmUnreadPolicies(context: WriteContext, question: string): Promise<void> {
-  context.note('Warning: the file is not valid JSON, so its policies were not checked against existing queues.');
-  await ask(context, question);
-}
-
-async function ask({ interactive, flags, confirm }: WriteContext, question: string): Promise<void> {
-  if (interactive && !flags['dry-run'] && !(await confirm(question)))
-    throw new UsageError('not confirmed, so nothing was changed');
-}
-
-type ToolContext = WriteContext & { readonly onTerminal: boolean; readonly hidesNotes: boolean };
-
-/** The keys that can cost messages. A script that sets none of them sends only its write. */
-const costlyKey = /^(max-length|max-length-bytes|max-age|message-ttl|expires|overflow)$/;
-
-/** A command of the node tool asks only if stdout is a terminal too, and only writes under the node tool's name. */
-async function confirmToolWrite(
-  context: ToolContext,
-  write: PolicyWrite,
-  question: string,
-  counts?: (loss: Loss) => boolean,
-): Promise<void> {
-  const { cluster, flags, note, confirm, onTerminal } = context;
-  if (context.hidesNotes || invokedTool() !== undefined) return;
-  const mayCost = !write.policy || Object.keys(write.policy.definition ?? {}).some((key) => costlyKey.test(key));
-  if (onTerminal || mayCost)
-    await confirmPolicyWrites({ cluster, flags, note, confirm, interactive: onTerminal }, [write], question, counts);
-}
-
-/** Counts only tighter limits: `policyWarnings` tells of dead letter exchanges. */
-export async function confirmPolicyWrite(context: ToolContext, write: PolicyWrite): Promise<void> {
-  const question = `${write.policy === undefined ? 'Clear' : 'Set'} the policy anyway?`;
-  await confirmToolWrite(context, write, question, ({ isByLimit }) => isByLimit);
-}
-
-/** The broker stores policies as parameters, so the commands for parameters can write them too. No value clears one. */
-export async function confirmParameterWrite(
-  context: ToolContext,
   { component, vhost, name, value }: { component: string; vhost: string; name: string; value?: unknown },
-): Promise<void> {
-  if (component !== 'policy' && component !== 'operator_policy') return;
-  const { operatorPolicyOf } = await import('../../definitions/document.js');
+  httpError: unknown,
+): Promise<readonly Loss[]> {
+  if (component !== 'operator_policy') return [];
   const policy = value === undefined ? undefined : operatorPolicyOf({ vhost, name, value });
-  if (policy !== undefined && typeof policy.pattern !== 'string') return;
-  const kind = component === 'policy' ? 'policies' : 'operator-policies';
-  await confirmToolWrite(context, { kind, vhost, name, policy }, 'Change the policy anyway?');
+  if (policy !== undefined && typeof policy.pattern !== 'string') return [];
+  return lossesOfWrite(context, { kind: 'operator-policies', vhost, name, policy }, httpError);
 }
+
+/** For remove_classic_queue_mirroring_from_policies, which changes nothing on other versions than 3.13. */
+export async function lossesOfUnmirroring(context: WriteContext, httpError: unknown): Promise<readonly Loss[]> {
+  const writesOf = async ({ version, policies }: Pick<PolicyFacts, 'version' | 'policies'>) => {
+    if (!hasFeature(await version(), 'lists_of_mirroring_policies')) return [];
+    const ofKind = async (kind: PolicyKind) =>
+      (await policies(kind, []))
+        .filter(({ definition = {} }) => 'ha-mode' in definition)
+        .map((one) => ({ kind, vhost: one.vhost ?? '', name: one.name ?? '', policy: withoutMirroring(one) }));
+    return (await Promise.all([ofKind('policies'), ofKind('operator-policies')])).flat();
+  };
+  if (httpError !== undefined) return judgeOnNode(context, factsQuestion(), httpError, writesOf);
+  const facts = httpFacts(context);
+  const policies = (kind: PolicyKind) => listPolicies(context.cluster.api, undefined, kind);
+  return judge(facts, await writesOf({ ...facts, policies }));
+}
+
+function httpFacts({ cluster, settings, signal }: WriteContext): PolicyFacts {
+  const version = async () => (await cluster.version()).rabbitmq;
+  return factsOverHttp(cluster.api, version, {
+    node: settings.apiOnly.value ? undefined : () => cluster.answering(),
+    sleep: (ms) => systemClock.sleep(ms, signal),
+  });
+}
+
+async function judgeOnNode(
+  context: WriteContext,
+  expression: string,
+  httpError: unknown,
+  writesOf: (facts: PolicyFacts) => Promise<readonly PolicyWrite[]>,
+): Promise<readonly Loss[]> {
+  try {
+    const facts = factsFromNode(await evaluateOnAnyNode(context, { expression, httpError, isQuick: true }));
+    return await judge(facts, await writesOf(facts));
+  } catch (error) {
+    if (error instanceof CheckFailed) return [unjudged(error)];
+    throw error;
+  }
+}
+
+async function judge(facts: PolicyFacts, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> {
+  const unknown: Loss[] = [];
+  // A cluster that cannot list its queues may need this very policy, so the operator can accept the risk.
+  const queues = (vhosts: readonly string[]) =>
+    facts.queues(vhosts).catch((error: unknown) => {
+      if (!(error instanceof TimedOut || isServerError(error))) throw error;
+      unknown.push(unjudged(error));
+      return [];
+    });
+  const { losses } = await judgeByFacts({ ...facts, queues }, writes);
+  const largestFirst = losses.toSorted((one, other) => (other.messages ?? 1) - (one.messages ?? 1));
+  return [
+    ...unknown,
+    ...largestFirst.map(({ vhost, queue, effect, avoid }) => ({
+      object: `queue ${JSON.stringify(queue)} in virtual host ${JSON.stringify(vhost)}`,
+      effect,
+      avoid: avoid.join('\n'),
+    })),
+  ];
+}
+
+const unjudged = ({ message }: Error): Loss => ({
+  object: 'the existing queues',
+  effect: `the policies may delete their messages. rabbitctl could not check that: ${message}`,
+});
+
+/** For a file that rabbitctl cannot read, but an old broker may. */
+export const unreadPolicies = (version: string): readonly Loss[] =>
+  hasFeature(version, 'lenient_json') ? [unjudged(new Error('the file is not valid JSON'))] : [];

@@ -65,10 +65,10 @@ withOwnLab({ suite: '3.13', hosts: 1, prefix: 'adv' }, 'the advice before an upg
     expect(await policyOf('list_exchanges', 'amq.direct')).toBe('limited-exchanges');
   });
 
-  test('the command that removes only the ha-* keys names the quorum queues that gain a policy', async () => {
+  test('the command that removes only the ha-* keys goes on if the quorum queues that gain a policy are empty', async () => {
     await run('set_policy', 'limited', '^a', mirroring({ 'max-length': 5 }), '--apply-to', 'queues');
     const { code, stderr } = await new Watched(start('remove_classic_queue_mirroring_from_policies')).ended;
-    expect([code, stderr]).toEqual([0, expect.stringContaining('a.quorum')]);
+    expect([code, stderr]).toEqual([0, '']);
     expect(await policyOf('list_queues', 'a.quorum')).toBe('limited');
   });
 

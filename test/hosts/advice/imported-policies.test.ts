@@ -30,7 +30,7 @@ withLab('forky', 'an imported policy beside a filled queue', (lab) => {
     const loss = 'max-length would delete 8 of 10 messages';
 
     const dryRun = await operator.run('import_definitions', join(backup, 'definitions.json'), '--dry-run');
-    expect(dryRun).toMatchObject({ code: 0, stderr: expect.stringContaining(loss) });
+    expect(dryRun).toMatchObject({ code: 69, stderr: expect.stringContaining(loss) });
     const { code, stdout, stderr } = await operator.run('restore', backup, '--definitions', '--yes');
     expect([code === 0, stdout + stderr, await held()]).toEqual([false, expect.stringContaining(loss), '10']);
     outputOf('restore', await operator.run('restore', backup, '--definitions', '--yes', '--allow-message-loss'));

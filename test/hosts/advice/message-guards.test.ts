@@ -126,12 +126,10 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     for (const queue of queues) await scene.fill(queue, 500, 100);
     for (const queue of queues) await sampled(queue, 500, 100);
     const counts = () => Promise.all(queues.map((queue) => scene.count(queue)));
-    expect(await ends(0, 'update_policy limit --set max-length=50 --dry-run')).toMatch(
-      /900 messages from 2 queues.*450 of 500/s,
-    );
+    expect(await ends(69, 'update_policy limit --set max-length=50 --dry-run')).toMatch(/450 of 500.*450 of 500/s);
     expect(await ends(0, 'update_policy limit --set max-length-bytes=2GB')).toBe('');
-    expect(await ends(0, 'update_policy limit --set message-ttl=1ms')).toContain('new messages');
-    const said = await ends(0, 'update_policy limit --set max-length-bytes=10kB');
+    expect(await ends(0, 'update_policy limit --set message-ttl=1ms')).toBe('');
+    const said = await ends(0, 'update_policy limit --set max-length-bytes=10kB --allow-message-loss');
     // A quorum queue of 4.3 counts the properties too.
     const left = 500 - Number(/"cut-quorum".*about (4\d\d) of 500/.exec(said)?.[1]);
     expect(said).toMatch(/"cut-classic".*about 400 of 500/);

@@ -26,7 +26,8 @@ export function reads(types: readonly string[], leader: string, follower: string
     ['delete_vhost --pattern ^V$ --dry-run', `\nV\t\\d+\t${7 * types.length + 5 * consumable.length + 4}\n`],
     [
       'set_policy -p V short . {"max-length":2} --priority 9 --dry-run',
-      ...consumable.map((type) => `"${type}" in V: max-length would delete 5 of 7`),
+      ...consumable.map((type) => `"${type}" in virtual host "V": max-length would delete 5 of 7`),
+      'exit 69',
     ],
     ['delete-sharded-queue plan -p V split', 'holds 4 messages', 'exit 69'],
     ['migrate-queues plan -p V --pattern ^classic$ --api-only', '7 messages'],

@@ -1,0 +1,85 @@
+// The facts by which policy writes are judged: from HTTP, or from one question to a node.
+
+import { parseJson } from '../api/json.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
+import { listQueues, type Queue } from '../api/queues.js';
+import { CheckFailed, NotFound } from '../errors.js';
+import {
+  type ContentsByQueue,
+  contentsQuestion,
+  type FreshCounts,
+  numbersIn,
+  readContents,
+  readInVhosts,
+} from './queue-contents.js';
+import type { Tightening } from './queue-limits.js';
+
+/** The lists may include other virtual hosts, and have nothing of one that does not exist. */
+export interface PolicyFacts {
+  version(): Promise<string>;
+  policies(kind: PolicyKind, vhosts: readonly string[]): Promise<readonly Policy[]>;
+  queues(vhosts: readonly string[]): Promise<readonly Queue[]>;
+  contents(wanted: readonly Tightening[]): Promise<ContentsByQueue>;
+}
+
+export const factsOverHttp = (
+  api: ManagementApi,
+  version: () => Promise<string>,
+  fresh?: FreshCounts,
+): PolicyFacts => ({
+  version,
+  policies: (kind, vhosts) => readInVhosts(vhosts, (vhost) => listPolicies(api, vhost, kind).catch(noneIfMissing)),
+  queues: (vhosts) =>
+    readInVhosts(vhosts, (vhost) => listQueues(api, vhost, ['type', 'arguments', 'policy']).catch(noneIfMissing)),
+  contents: (wanted) => readContents(api, wanted, fresh),
+});
+
+function noneIfMissing(error: unknown): readonly never[] {
+  if (error instanceof NotFound) return [];
+  throw error;
+}
+
+/**
+ * Asks for the facts about the queues that a write can reach: those that match its pattern, or that of the policy which it
+ * replaces. Without `write`, those of all mirroring policies. Its fields are Erlang expressions.
+ */
+export const factsQuestion = (write?: Readonly<Record<'vhost' | 'name' | 'pattern', string>>): string => `
+  Vhosts = ${write ? `[V || V <- [${write.vhost}], rabbit_vhost:exists(V)]` : 'rabbit_vhost:list_names()'},
+  [Own, Operator] = [[maps:from_list(P) || V <- Vhosts, P <- rabbit_policy:List(V)] || List <- [list_formatted, list_formatted_op]],
+  Patterns = [${write ? `{V, ${write.pattern}} || V <- Vhosts` : ''}] ++
+    [{V, P} || #{vhost := V, pattern := P, name := N, definition := D} <- Own ++ Operator,
+      ${write ? `N =:= ${write.name}` : 'binary:match(iolist_to_binary(D), <<"ha-mode">>) =/= nomatch'}],
+  IsReached = fun(Vh, Na) ->
+    lists:any(fun({In, Pattern}) -> In =:= Vh andalso (catch re:run(Na, Pattern, [{capture, none}])) =:= match end, Patterns)
+  end,
+  Measure = ${contentsQuestion},
+  NameOf = fun(undefined) -> null; (Policy) -> proplists:get_value(name, Policy) end,
+  Queues = [#{vhost => V, name => N, type => amqqueue:get_type(R), contents => Measure(R),
+      policy => NameOf(amqqueue:get_policy(R)), operator_policy => NameOf(amqqueue:get_operator_policy(R)),
+      arguments => maps:from_list([{K, A} || {K, _, A} <- amqqueue:get_arguments(R),
+        re:run(K, "^x-(max-|overflow|expires|dead-letter-(exchange|strategy))") =/= nomatch, is_number(A) orelse is_binary(A)])}
+    || V <- Vhosts, R <- rabbit_amqqueue:list(V), {resource, _, _, N} <- [amqqueue:get_name(R)], IsReached(V, N)],
+  AsText = fun(All) -> [P#{definition := iolist_to_binary(maps:get(definition, P))} || P <- All] end,
+  io:put_chars(["facts ", base64:encode(iolist_to_binary(rabbit_json:encode(#{version => iolist_to_binary(rabbit_misc:version()),
+    policies => AsText(Own), 'operator-policies' => AsText(Operator), queues => Queues}))), "\\n"])`;
+
+type StoredPolicy = Omit<Policy, 'definition'> & { readonly definition: string };
+type Answer = Record<PolicyKind, readonly StoredPolicy[]> & { readonly version: string; readonly queues: Queue[] };
+
+/** Reads what `factsQuestion` has printed. Throws CheckFailed. */
+export function factsFromNode(output: string): PolicyFacts {
+  const [, packed] = /^facts (\S+)$/m.exec(output) ?? [];
+  if (packed === undefined) throw new CheckFailed('the node has not listed its policies and queues');
+  const answer: Answer = JSON.parse(Buffer.from(packed, 'base64').toString());
+  return {
+    version: async () => answer.version,
+    policies: async (kind) =>
+      answer[kind].map((policy) => ({
+        ...policy,
+        definition: parseJson(policy.definition) as Record<string, unknown>,
+      })),
+    queues: async () => answer.queues,
+    contents: async (wanted) => new Map(wanted.map((one) => [one, numbersIn(one.queue.contents)])),
+  };
+}
