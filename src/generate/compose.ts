@@ -17,6 +17,7 @@ import {
   imageOf,
   type NewCluster,
   pluginsOf,
+  startWithImport,
   warnOfEvenSize,
   yamlText,
 } from './new-cluster.js';
@@ -103,8 +104,7 @@ if ! cmp -s /etc/rabbitmq/enabled_plugins ${pluginsFile}.copied; then
   cp /etc/rabbitmq/enabled_plugins ${pluginsFile}.copied
 fi
 ulimit -S -n 65536 2>/dev/null || ulimit -S -n "$$(ulimit -H -n)"
-exec docker-entrypoint.sh rabbitmq-server
-`;
+${startWithImport('/etc/rabbitmq/definitions.json', '/var/lib/rabbitmq/definitions.imported')}`;
 
 /** No service depends on another: after a full stop, a node may wait for its peers before it becomes healthy. */
 function composeFile(options: ComposeOptions): string {
@@ -152,7 +152,6 @@ function brokerSettings(options: ComposeOptions): string {
     '# Queues are imported when all nodes have joined, so that they get their replicas.',
     `cluster_formation.target_cluster_size_hint = ${nodes.length}`,
     ...(nodes.length > 2 && !imageHas(options, 'khepri_only') ? ['cluster_partition_handling = pause_minority'] : []),
-    'load_definitions = /etc/rabbitmq/definitions.json',
   ];
   return `${header}${lines.join('\n')}\n`;
 }

@@ -25,7 +25,7 @@ export interface NewCluster {
 type Note = (line: string) => void;
 
 /**
- * Returns the objects that the nodes import when they boot: those of --definitions, and the default virtual host, which
+ * Returns the objects that the nodes import at their first boot: those of --definitions, and the default virtual host, which
  * such nodes do not create. Throws FileError, and DataError for an object that would stop the boot.
  */
 export async function bootDefinitions(cluster: NewCluster, note: Note): Promise<DefinedObjects> {
@@ -67,6 +67,19 @@ async function readObjects(path: string): Promise<DefinedObjects> {
   }
   return objects;
 }
+
+/**
+ * Returns shell lines that start the broker, and import `file` only until a boot has succeeded: a later import would
+ * restore deleted users and old passwords. definitions.skip_if_unchanged is of no use, because the first node would
+ * record the file before enough nodes have joined for its queues. The listener on 5672 or 5671 (hex 1628, 1627) opens after
+ * the import. Compose and Kubernetes turn `$$` into `$`.
+ */
+export const startWithImport = (file: string, marker: string): string => `if [ ! -e ${marker} ]; then
+  export RABBITMQ_SERVER_START_ARGS="$$RABBITMQ_SERVER_START_ARGS -rabbit load_definitions \\"${file}\\""
+  (until grep -qs ':162[78] [0:]* 0A' /proc/net/tcp /proc/net/tcp6; do sleep 1; done; touch ${marker}) &
+fi
+exec docker-entrypoint.sh rabbitmq-server
+`;
 
 /** Formats a definitions file with one object on each line. */
 export function definitionsText(objects: DefinedObjects): string {

@@ -129,7 +129,8 @@ test('kubernetes: mounts the definitions where the broker loads them', async () 
   const { containers, volumes } = spec.override.statefulSet.spec.template.spec;
   const [{ name, mountPath }] = containers[0].volumeMounts;
   expect(volumes).toEqual([{ name, secret: { secretName: secret.metadata.name } }]);
-  expect(spec.rabbitmq.additionalConfig).toBe(`load_definitions = ${mountPath}/definitions.json\n`);
+  expect(containers[0].command[2]).toContain(`load_definitions \\"${mountPath}/definitions.json`);
+  expect(spec.rabbitmq).toBeUndefined();
   expect(JSON.parse(atob(secret.data['definitions.json']))).toMatchObject({ users, vhosts: [{ name: '/' }] });
 });
 

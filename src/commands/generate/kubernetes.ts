@@ -9,6 +9,7 @@ import {
   imageHas,
   imageOf,
   type NewCluster,
+  startWithImport,
   warnOfEvenSize,
   yamlText,
 } from '../../generate/new-cluster.js';
@@ -74,12 +75,11 @@ const secretName = ({ name }: NewCluster): string => `${name}-definitions`;
 
 function clusterResource(options: KubernetesOptions): object {
   const { name, namespace, cpu, memory, storage, plugins, definitions } = options;
-  const rabbitmq = {
-    ...(plugins.length > 0 && { additionalPlugins: plugins }),
-    ...(definitions !== undefined && { additionalConfig: `load_definitions = ${mountPath}/definitions.json\n` }),
-  };
+  // The persistent volume is mounted at mnesia.
+  const start = startWithImport(`${mountPath}/definitions.json`, '/var/lib/rabbitmq/mnesia/definitions.imported');
+  const volumeMounts = [{ name: 'definitions', mountPath, readOnly: true }];
   const pod = {
-    containers: [{ name: 'rabbitmq', volumeMounts: [{ name: 'definitions', mountPath, readOnly: true }] }],
+    containers: [{ name: 'rabbitmq', command: ['sh', '-ec', start], volumeMounts }],
     volumes: [{ name: 'definitions', secret: { secretName: secretName(options) } }],
   };
   const annotations = imageHas(options, 'startup_probe_over_http')
@@ -95,7 +95,7 @@ function clusterResource(options: KubernetesOptions): object {
       // The broker derives its memory alarm from the limit, so the pod must really get that much.
       resources: { requests: { cpu, memory }, limits: { memory } },
       persistence: { storage, storageClassName: options['storage-class'] },
-      ...(Object.keys(rabbitmq).length > 0 && { rabbitmq }),
+      ...(plugins.length > 0 && { rabbitmq: { additionalPlugins: plugins } }),
       ...(definitions !== undefined && { override: { statefulSet: { spec: { template: { spec: pod } } } } }),
     },
   };
