@@ -19,7 +19,7 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override summary =
     'Adds a node to the cluster: checks, resets and joins it, then verifies that all members see it';
   static override description =
-    'Resets the new node, which deletes its own data, and joins it to the cluster. The run blocks if that node has queues. Clients of the cluster stay connected. `remove-node` takes the node out again. `plan` runs the checks and changes nothing.';
+    'Resets the new node, which deletes its own data, and joins it to the cluster. The run blocks if that node has queues, or users or virtual hosts that the cluster lacks. Clients of the cluster stay connected. `remove-node` takes the node out again. `plan` runs the checks and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

@@ -21,7 +21,7 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override summary =
     'Creates a cluster: checks the nodes, joins each to the first, and verifies that they see each other';
   static override description =
-    'Resets every node but the first, which deletes their own data, and joins them to the first. The run blocks if one of them has queues, and changes no node if a check fails. `remove-node` takes a node out again. `plan` runs the checks and changes nothing.';
+    'Resets every node but the first, which deletes their own data, and joins them to the first. The run blocks if one of them has queues, or users or virtual hosts that the first lacks, and changes no node if a check fails. `remove-node` takes a node out again. `plan` runs the checks and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

@@ -1,13 +1,15 @@
+import type { Member } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { joinNames, joinQueueNames } from '../finding.js';
-import type { JoiningNode } from '../survey/joining-and-leaving.js';
+import { type JoiningNode, ownDefinitions } from '../survey/joining-and-leaving.js';
 import { runningVersions } from '../survey/survey.js';
 import { brokerFindings } from './reach.js';
 import {
+  answeringMembers,
   blocker,
   type Check,
   errorBlocker,
@@ -27,10 +29,10 @@ export const joiningNodeChecks = (nodes: readonly JoiningNode[]): Checks => ({
       nodes.flatMap((joining) => readinessFindings(joining, options)),
       'the node is running and belongs to no other cluster',
     ),
-  'newcomer-data': () =>
+  'newcomer-data': async ({ members }) =>
     toVerdicts(
       'newcomer-data',
-      nodes.flatMap(data),
+      (await Promise.all(nodes.map((node) => data(node, answeringMembers(members)[0]?.member)))).flat(),
       'the node has no data to lose',
       nodes.every((node) => node.data !== undefined),
     ),
@@ -112,21 +114,20 @@ function notRunning(joining: JoiningNode, options: RunOptions): readonly RunFind
 }
 
 /** Joining permanently deletes the node's queues and replaces its users and virtual hosts with the cluster's. */
-function data(joining: JoiningNode): readonly RunFinding[] {
-  const { queues = [], users = [], vhosts = [] } = joining.data ?? {};
-  const loss = blocker(`joining deletes its queues and their messages: ${joinQueueNames(queues)}`);
+async function data(joining: JoiningNode, peer: Member | undefined): Promise<readonly RunFinding[]> {
+  if (joining.data === undefined) return [];
+  const { queues } = joining.data;
+  // Without a member that answers, the check `reach` blocks.
+  const own = peer === undefined ? [] : await ownDefinitions(joining.member, joining.data, peer.node.api);
   // The member of a cluster cannot join, whatever is allowed.
   const isAlone = (joining.view?.members.length ?? 0) < 2;
-  const lost = queues.length === 0 ? [] : about(joining, isAlone ? { ...loss, override: 'data-loss' } : loss);
-  const replaced = [
-    ...(users.length === 0 ? [] : [`users ${joinNames(users)}`]),
-    ...(vhosts.length === 0 ? [] : [`virtual hosts ${joinNames(vhosts)}`]),
-  ];
-  if (replaced.length === 0) return lost;
+  const keep = `To keep them, add them to the cluster first. To save the node's definitions: ${commandToType('export_definitions', ['FILE'], { node: joining.member.name })}`;
   return [
-    ...lost,
-    ...about(joining, warning(`its own ${replaced.join(' and ')} will be replaced by those of the cluster`)),
-  ];
+    ...(queues.length > 0 ? [blocker(`joining deletes its queues and their messages: ${joinQueueNames(queues)}`)] : []),
+    ...(own.length > 0
+      ? [blocker(`joining deletes what the cluster does not have: ${joinNames(own)}`, '\n', keep)]
+      : []),
+  ].flatMap((loss) => about(joining, isAlone ? { ...loss, override: 'data-loss' } : loss));
 }
 
 function version(joining: JoiningNode, versions: readonly string[]): readonly RunFinding[] {

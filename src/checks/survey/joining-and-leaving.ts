@@ -1,5 +1,8 @@
+import type { ManagementApi } from '../../api/management-api.js';
 import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
+import { listUsers } from '../../api/users.js';
+import { listVhosts } from '../../api/vhosts.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { ToolCannotConnect } from '../../cluster/tool-connection.js';
 import { hostOf } from '../../config/addresses.js';
@@ -118,6 +121,31 @@ export async function readNodeData(member: Member): Promise<JoiningNodeData> {
     users: rows('users').flatMap(({ name }) => (name === 'guest' ? [] : [String(name)])),
     vhosts: rows('vhosts').flatMap(({ name }) => (name === '/' ? [] : [String(name)])),
   };
+}
+
+/**
+ * Names the users and virtual hosts that a join deletes for good: the cluster lacks them, and they are not the defaults
+ * of the node's settings. Throws API errors and those of `Node.tool`.
+ */
+export async function ownDefinitions(
+  { node }: Member,
+  { users, vhosts }: JoiningNodeData,
+  cluster: ManagementApi,
+): Promise<readonly string[]> {
+  if (users.length + vhosts.length === 0) return [];
+  const [theirUsers, theirVhosts] = await Promise.all([listUsers(cluster), listVhosts(cluster, ['name'])]);
+  const own = async (noun: string, key: string, names: readonly string[], known: readonly { name?: string }[]) => {
+    const shared = new Set(known.map(({ name }) => name));
+    const lacking = names.filter((name) => !shared.has(name));
+    if (lacking.length === 0) return [];
+    const question = `application:get_env(rabbit, ${key}).`;
+    const { stdout } = await node.tool('rabbitmqctl', ['eval', question], { deadline: 60_000 });
+    return lacking.filter((name) => !stdout.includes(`<<"${name}">>`)).map((name) => `${noun} ${name}`);
+  };
+  return [
+    ...(await own('user', 'default_user', users, theirUsers)),
+    ...(await own('virtual host', 'default_vhost', vhosts, theirVhosts)),
+  ];
 }
 
 /** The facts about a machine that determine whether its node can cluster with others. */

@@ -3,7 +3,13 @@ import { listFeatureFlags } from '../../api/feature-flags.js';
 import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/facts/views.js';
 import { joinNames, messageOf, queueNames } from '../../checks/finding.js';
 import { cookieFindings } from '../../checks/preflight/joining-node.js';
-import { inspectMachine, readNodeData, surveyJoiningNodes } from '../../checks/survey/joining-and-leaving.js';
+import {
+  inspectMachine,
+  type JoiningNodeData,
+  ownDefinitions,
+  readNodeData,
+  surveyJoiningNodes,
+} from '../../checks/survey/joining-and-leaving.js';
 import { prepareJoinWords } from '../../cluster/prepare-join.js';
 import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
 import type { Member } from '../../cluster/runs/member.js';
@@ -62,7 +68,7 @@ const reset: Step<JoinFacts> = {
     if (engine.plan.options.install !== true) {
       if (!(await isApplicationRunning(member))) await runStepTool(context, member, 'rabbitmqctl', 'start_app');
       await assertAlone(context);
-      await assertNoQueues(context);
+      await assertNoData(context);
     }
     await resetNode(context);
   },
@@ -97,11 +103,25 @@ async function assertAlone({ member, state }: NodeContext): Promise<void> {
   });
 }
 
+/** Throws Paused if the running node has got a queue, a user or a virtual host of its own since planning. */
+async function assertNoData(context: NodeContext): Promise<void> {
+  const { member, engine } = context;
+  if (engine.plan.options.overrides.includes('data-loss')) return;
+  const data = await readNodeData(member);
+  await assertNoQueues(context, data);
+  const own = await ownDefinitions(member, data, engine.cluster.api);
+  const findings = own.map((name) => `joining deletes ${name} of ${member.name}`);
+  const accept = { override: 'data-loss', findings, lead: 'To delete them' };
+  if (own.length === 0 || isAccepted(engine, accept)) return;
+  const problem = `joining would delete what only ${member.name} has: ${joinNames(own)}`;
+  throw new Paused('reset', problem, { node: member.name, accept });
+}
+
 /** Throws Paused if a client has declared a queue on the running node since planning. */
-export async function assertNoQueues({ member, engine }: NodeContext): Promise<void> {
+export async function assertNoQueues({ member, engine }: NodeContext, known?: JoiningNodeData): Promise<void> {
   const { overrides } = engine.plan.options;
   if (overrides.includes('data-loss')) return;
-  const { queues } = await readNodeData(member);
+  const { queues } = known ?? (await readNodeData(member));
   const findings = queueNames(queues).map((name) => `joining deletes queue ${name} of ${member.name}`);
   const accept = { override: 'data-loss', findings, lead: 'To lose them and their messages' };
   if (queues.length === 0 || isAccepted(engine, accept)) return;
@@ -267,7 +287,7 @@ rm -f "$1.new" && cat > "$1.new" && chmod 400 "$1.new" && mv -f "$1.new" "$1"
 export const joinStates = joinSteps.map(({ state }) => state);
 
 export const joinOverrides: DeclaredOverrides = {
-  'data-loss': 'continue even if queues on the node will be deleted',
+  'data-loss': 'continue even if queues, users or virtual hosts of the node will be deleted',
   'version-skew': 'continue even if the node runs a different RabbitMQ series',
   ...nodeOverrides,
 };

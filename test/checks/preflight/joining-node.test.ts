@@ -73,11 +73,10 @@ test('does not copy a cookie file that a setting replaces', async () => {
   expect(await levels('cookie', newcomer({ machine: own }), { ...restart(), syncCookie: true })).toEqual(['blocker']);
 });
 
-test('blocks on queues, and reports users and virtual hosts', async () => {
-  const data = { queues: [{ name: 'orders', vhost: '/shop' }], users: ['alice'], vhosts: ['/shop'] };
+test('blocks on queues', async () => {
+  const data = { queues: [{ name: 'orders', vhost: '/shop' }], users: [], vhosts: [] };
   expect(await check('newcomer-data', newcomer({ data }))).toMatchObject([
     { level: 'blocker', override: 'data-loss', message: expect.stringContaining('orders in /shop') },
-    { level: 'warning', message: expect.stringMatching(/users alice and virtual hosts \/shop/) },
   ]);
 });
 
