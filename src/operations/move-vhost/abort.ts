@@ -47,6 +47,18 @@ async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: b
   const resume = `${engine.commands().resume} --take-over`;
   const refusal = (found: string, hint: string, accept?: CliError['accept']) =>
     new CheckFailed(`nothing was changed, because ${found}`, { hint, accept });
+  if (hasFinished(source, answer) && answer?.mayBeRebuilt) {
+    if (allowsUnreachedNode(engine)) return undefined;
+    throw refusal(
+      `${to} accepts clients in ${vhost}, but has neither the record of this run nor the messages that have moved`,
+      `Either the move has finished and consumers have taken the messages, or ${to} has lost its data and got its definitions again.\nIf the move has finished, end the run, which leaves ${to} serving and ${from} closed: ${resume}`,
+      {
+        override: 'unreached-node',
+        findings: [],
+        lead: `If ${to} has lost its data, stop its clients and open ${from}`,
+      },
+    );
+  }
   if (hasFinished(source, answer))
     throw refusal(
       `the two records disagree: ${to} serves ${vhost}, but the record on ${from} says that it has not opened yet`,

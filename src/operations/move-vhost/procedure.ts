@@ -32,6 +32,8 @@ async function run(engine: Engine<VhostMovePlan>, openCluster: OpenCluster): Pro
     source.warn(
       `${to} serves ${vhost} already. ${from} has lost the last steps of this run, probably when a network partition healed`,
     );
+    if (answer?.mayBeRebuilt)
+      source.warn(`the queues of ${to} are empty. If ${to} was rebuilt, it has lost the messages that had moved`);
     await source.save({ opened: true, aborting: undefined });
   }
   if (source.record.aborting || (answer?.record?.run === engine.run && answer.record.ended))

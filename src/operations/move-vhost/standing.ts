@@ -3,7 +3,6 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import { connectionLimit } from '../../api/limits.js';
 import { deletePermission, listVhostPermissions, type Permission } from '../../api/permissions.js';
-import { listQueues } from '../../api/queues.js';
 import { emptyIfNotFound, isFound } from '../../api/refusals.js';
 import { tagsOf } from '../../api/users.js';
 import { getVhost } from '../../api/vhosts.js';
@@ -77,6 +76,8 @@ export interface TargetAnswer {
   readonly isOpen: boolean;
   /** Its record of the virtual host. A finished move leaves none. */
   readonly record: MoveRecord | undefined;
+  /** The queues that have moved are empty, as after a rebuild from definitions, or after consumers have caught up. */
+  readonly mayBeRebuilt?: boolean;
 }
 
 /** Changes nothing. Undefined if the target does not answer within seconds, or its address leads to another cluster. */
@@ -96,8 +97,9 @@ export function askTarget(source: Side, openCluster: OpenCluster): Promise<Targe
     if (!opened && !(await mayHaveFinished(source))) return undefined;
     if (counted.length === 0) return { isOpen, record };
     // A blank cluster with the same names lacks the queues that have moved.
-    const names = new Set((await listQueues(api, vhost, ['name'])).map(({ name }) => name));
-    return counted.some(({ name }) => names.has(name)) ? { isOpen, record } : undefined;
+    const names = new Set<unknown>(counted.map(({ name }) => name));
+    const moved = await countMessages(api, { vhost, only: ({ name }) => names.has(name), acceptsLag: true });
+    return moved.length === 0 ? undefined : { isOpen, record, mayBeRebuilt: moved.every(({ messages }) => !messages) };
   };
   return withTimeLimit(source.engine.clock, 5, ask()).catch(asUnknown);
 }
