@@ -15,7 +15,7 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Gives a queue other arguments or another type, and keeps its name, bindings and messages';
   static override description =
-    'All clients of the virtual host are disconnected, and cannot connect while the messages move. Exclusive and auto-delete queues are lost. Afterwards RabbitMQ refuses clients that still declare the old arguments. To undo the change, change the queue back. `plan` estimates the downtime and changes nothing.';
+    'All clients of the virtual host are disconnected, and cannot connect while the messages move. Exclusive and auto-delete queues end with their clients; the run blocks if an auto-delete queue has a backlog. Afterwards RabbitMQ refuses clients that still declare the old arguments. To undo the change, change the queue back. `plan` estimates the downtime and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

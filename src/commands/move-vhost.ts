@@ -12,7 +12,7 @@ export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Moves a virtual host with its messages to another cluster, and back';
   static override description =
-    'All clients of the virtual host are disconnected on both clusters, and cannot connect while the messages move. Exclusive and auto-delete queues are lost, and streams start empty on the target. The source stays closed afterwards. To undo the move, move the virtual host back. `plan` estimates the downtime and changes nothing.';
+    'All clients of the virtual host are disconnected on both clusters, and cannot connect while the messages move. Exclusive and auto-delete queues end with their clients; the run blocks if an auto-delete queue has a backlog. Streams start empty on the target. The source stays closed afterwards. To undo the move, move the virtual host back. `plan` estimates the downtime and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

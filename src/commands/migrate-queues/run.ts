@@ -12,7 +12,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
   static override readonly section = 'whole_cluster';
   static override summary = 'Converts the classic queues of one virtual host to quorum queues, with their messages';
   static override description =
-    'All clients of the virtual host are disconnected, and cannot connect while the messages move. Exclusive and auto-delete queues are lost. A converted queue stays a quorum queue, also after `abort`; `change-queue` can convert it back. With --into, clients stay connected until `migrate-queues finish`. `migrate-queues plan` estimates the downtime and changes nothing.';
+    'All clients of the virtual host are disconnected, and cannot connect while the messages move. Exclusive and auto-delete queues end with their clients; the run blocks if an auto-delete queue has a backlog. A converted queue stays a quorum queue, also after `abort`; `change-queue` can convert it back. With --into, clients stay connected until `migrate-queues finish`. `migrate-queues plan` estimates the downtime and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

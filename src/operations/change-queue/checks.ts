@@ -5,7 +5,7 @@ import type { Override } from '../../cluster/runs/run-options.js';
 import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { checkAmqp10Clients } from '../../runs/steps/moved-messages.js';
+import { amqp10Blockers } from '../../runs/steps/moved-messages.js';
 import { grouped } from '../../runs/vhosts/bindings.js';
 import { about, allowedBy } from '../../runs/vhosts/findings.js';
 import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
@@ -13,7 +13,7 @@ import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { clusterVerdicts } from '../migrate-queues/plan/cluster-checks.js';
 import { backlogLifetime } from '../migrate-queues/plan/expiring-backlog.js';
-import { retryWarnings } from '../migrate-queues/plan/migration-plan.js';
+import { autoDeleteVerdicts, retryWarnings } from '../migrate-queues/plan/migration-plan.js';
 import type { MigrationSurvey, VhostSurvey } from '../migrate-queues/plan/survey.js';
 import { returnsLate, typesOf } from '../migrate-queues/plan/targets.js';
 import { vhostVerdicts } from '../migrate-queues/plan/vhost-checks.js';
@@ -47,11 +47,12 @@ export async function changeVerdicts(
   return [
     ...own,
     ...shared,
+    ...(await autoDeleteVerdicts(cluster, vhost)),
     ...exchangeShovelWarning(vhost),
     ...retryWarnings(vhost, plan),
     ...(await linkVerdicts(cluster, vhost.name)),
     ...ringVerdicts(vhost.name, await readRings(cluster, vhost.routes, { vhost: vhost.name, queues }), overrides),
-    ...toVerdicts('protocols', await checkAmqp10Clients(cluster, vhost.name), ''),
+    ...toVerdicts('protocols', await amqp10Blockers(cluster, vhost.name), ''),
   ].map(allowedBy(overrides));
 }
 

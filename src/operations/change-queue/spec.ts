@@ -14,7 +14,8 @@ export const changeQueueSpec: OperationSpec<ChangePlan, ChangeFlags> = {
   options: changeOptionsOf,
   states: [...inPlaceStates, 'watch-clients', 'release'],
   overrides: {
-    'message-loss': 'continue even if a new limit or TTL drops messages, or messages expire while they move',
+    'message-loss':
+      'continue even if a new limit or TTL drops messages, or messages expire, lose properties, or end with an auto-delete queue',
     ...allowing('small-disk', 'refused-clients', 'silent-clients', 'moved-keys', 'shortfall', 'lost-changes'),
     ...allowing('oversized-messages'),
     'low-capacity': 'continue even if the messages may not fit into memory',

@@ -12,6 +12,7 @@ import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { refusesFetch } from '../../queues/single-consumer.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { demandOneSide } from '../../runs/steps/one-side.js';
+import { refuseAutoDeleteLoss } from '../../runs/vhosts/auto-delete-queues.js';
 import { compareCounts } from '../../runs/vhosts/compare-counts.js';
 import { connectionsIn, hasNoUser } from '../../runs/vhosts/connections.js';
 import { returnPermissions } from '../../runs/vhosts/permissions.js';
@@ -50,6 +51,7 @@ export async function emptyVhost(run: MigrationRun, into: string): Promise<Closi
   if (exists && !run.record.done.includes('move-out'))
     await run.always('lock-out', async () => {
       if (run.record.access === undefined) run.expiries = await readExpiries(run);
+      if (run.record.access === undefined) await refuseAutoDeleteLoss(run.engine, from);
       await lockOut(run, from);
     });
   await run.once('move-out', async () => {

@@ -9,6 +9,7 @@ import { type Routes, reachedQueues } from '../../queues/rules/routes.js';
 import type { ClosingWords } from '../../runs/engine/procedure.js';
 import { demandOneSide } from '../../runs/steps/one-side.js';
 import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
+import { refuseAutoDeleteLoss } from '../../runs/vhosts/auto-delete-queues.js';
 import type { ExpectedCount } from '../../runs/vhosts/compare-counts.js';
 import { compareCounts } from '../../runs/vhosts/compare-counts.js';
 import { returnPermissions } from '../../runs/vhosts/permissions.js';
@@ -135,6 +136,7 @@ async function closeVhost(run: MigrationRun): Promise<void> {
   if (access === undefined) run.expiries = await readExpiries(run);
   if (access === undefined && counted === undefined) run.directCounts = await prepareDirectCounts(run);
   await demandMembers(run, run.isReversible ? anyFault : ['split']);
+  if (access === undefined) await refuseAutoDeleteLoss(run.engine, vhost);
   // Clients have used the queues since the last attempt.
   if (access === undefined && counted !== undefined && run.isReversible)
     await run.save({ done: ['prepare'], counted: undefined, held: undefined, returned: undefined, retried: true });

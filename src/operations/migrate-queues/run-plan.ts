@@ -15,7 +15,8 @@ import { storedVersion } from '../../cluster/runs/stored-version.js';
 import { CheckFailed } from '../../errors.js';
 import { federatedExchanges } from '../../queues/rules/routes.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
-import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { amqp10Blockers, amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { autoDeleteFindings } from '../../runs/vhosts/auto-delete-queues.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
 import { entersWithoutConnection } from '../../runs/vhosts/link-uris.js';
 import { commandToType } from '../../text/advice.js';
@@ -215,7 +216,8 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...toVerdicts('limits', endRecordFindings(survey.version, migration, backlogs), ''),
     { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', problem: clients.join('\n') },
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
-    ...toVerdicts('protocols', await checkAmqp10Clients(cluster, from, to), ''),
+    ...toVerdicts('protocols', await amqp10Blockers(cluster, from, to), '').map(allowedBy(overrides)),
+    ...toVerdicts('queues', await autoDeleteFindings(api, from), '').map(allowedBy(overrides)),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('access', bufferPolicyFindings(survey, vhost), '')),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('queues', withheldFindings(vhost, new Set(moved)), '')),
     ...about('access', 'warning', strangers, `users of ${from} have no permissions in ${to}`),

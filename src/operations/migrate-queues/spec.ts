@@ -12,7 +12,8 @@ export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> 
   options: migrationOptionsOf,
   states: [...migrationStates, 'verify', 'watch-clients', 'release'],
   overrides: {
-    'message-loss': 'continue even if messages expire, or exceed a length limit, while they move',
+    'message-loss':
+      'continue even if messages expire, exceed a length limit, lose properties, or end with an auto-delete queue',
     'missing-messages': 'alias of --allow-message-loss',
     ...allowing(
       'small-disk',

@@ -218,7 +218,7 @@ export function targetRisks(judged: Judged, seconds: number): readonly RunFindin
     ...about(
       'warning',
       queues.filter(isTemporary),
-      `closing ${to} deletes these exclusive and auto-delete queues there with their messages, and their clients must declare them again`,
+      `closing ${to} deletes these exclusive and auto-delete queues there, and their clients must declare them again`,
     ),
   ];
 }

@@ -12,6 +12,7 @@ import { loadFlowNotes, saveFlowNotes } from '../../runs/steps/application-notes
 import { demandOneSide } from '../../runs/steps/one-side.js';
 import { runHook } from '../../runs/steps/run-hook.js';
 import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
+import { refuseAutoDeleteLoss } from '../../runs/vhosts/auto-delete-queues.js';
 import { demandWholeVhost } from '../../runs/vhosts/half-created.js';
 import { borrowPermissions } from '../../runs/vhosts/permissions.js';
 import { commandInCluster, lines } from '../../text/advice.js';
@@ -110,6 +111,7 @@ export class Move {
       if (source.record.closed && source.record.hook !== 'done') outage.begin();
       await noteServed(source, target);
       await this.#prepareTarget();
+      if (!target.record.closed) await refuseAutoDeleteLoss(target.engine, target.vhost, target.name);
       await target.connect();
       await target.close();
       const [ours, theirs] = await this.#read();
@@ -129,6 +131,7 @@ export class Move {
     const stopRenewing = keepLeases([source, target], queues);
     try {
       await source.always('lock-out', async () => {
+        if (!source.record.closed) await refuseAutoDeleteLoss(source.engine, source.vhost, source.name);
         if (!source.record.closed) outage.begin();
         await source.close();
       });

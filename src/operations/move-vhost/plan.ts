@@ -21,6 +21,7 @@ import type { PlanResult } from '../../runs/engine/procedure.js';
 import { clusterLock, readBlockingLock } from '../../runs/lock/lock-kind.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
 import { definedFields } from '../../runs/options/operation-flags.js';
+import { autoDeleteFindings } from '../../runs/vhosts/auto-delete-queues.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
 import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
 import { sizeText } from '../../runs/vhosts/node-room.js';
@@ -83,6 +84,7 @@ export async function planMove(
     ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
     ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey))]),
     ...(isRest ? toVerdicts('left-behind', withheld, '') : messageVerdicts(survey, withheld)),
+    ...(isRest || definitionsOnly ? [] : await autoDeleteVerdicts(survey)),
     ...(definitionsOnly || (isRest && messages !== 0)
       ? disconnectedByPermissions(survey, await listClientConnections(other.api))
       : []),
@@ -112,6 +114,13 @@ export async function planMove(
     details: details(survey, isRest, messages),
   };
   return { plan, verdicts: verdicts.map(allowedBy(runOptions.overrides)) };
+}
+
+/** The move disconnects the clients of both sides. */
+async function autoDeleteVerdicts({ options, ours, theirs, source, target }: MoveSurvey): Promise<readonly Verdict[]> {
+  const find = ({ cluster, name }: SideSurvey, { queues }: Definitions) =>
+    queues.some(({ definition }) => definition.auto_delete) ? autoDeleteFindings(cluster.api, options.vhost, name) : [];
+  return toVerdicts('auto-delete', (await Promise.all([find(ours, source), find(theirs, target)])).flat(), '');
 }
 
 async function surveySide(cluster: Cluster, name: string, vhost: string) {

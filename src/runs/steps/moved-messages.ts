@@ -29,6 +29,15 @@ export async function checkAmqp10Clients(
   return [use.isKnown ? { level: 'warning', problem: use.text } : notChecked(use.text)];
 }
 
+/** Like `checkAmqp10Clients` for shovels and federation links, which cannot leave such a message where it is. */
+export const amqp10Blockers = async (cluster: Cluster, ...vhosts: readonly string[]): Promise<readonly RunFinding[]> =>
+  (await checkAmqp10Clients(cluster, ...vhosts)).map((found) =>
+    found.unchecked ? found : { ...found, level: 'blocker', override: 'message-loss', advice: stopAmqp10Advice },
+  );
+
+const stopAmqp10Advice =
+  'To keep these properties, let consumers empty the queues, and then stop these clients for the run.';
+
 export const entranceLines = (queues: readonly string[]): readonly string[] =>
   queues.length === 0
     ? []

@@ -1,10 +1,12 @@
+import { mapSideBySide } from '../../../async/side-by-side.js';
 import { withSettingsFile } from '../../../checks/preflight/advised-settings.js';
 import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.js';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
 import { type Override, splitQueueTypes } from '../../../cluster/runs/run-options.js';
 import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.js';
-import { checkAmqp10Clients } from '../../../runs/steps/moved-messages.js';
+import { amqp10Blockers } from '../../../runs/steps/moved-messages.js';
+import { autoDeleteFindings } from '../../../runs/vhosts/auto-delete-queues.js';
 import { allowedBy, inVhost } from '../../../runs/vhosts/findings.js';
 import { readRings, ringVerdicts } from '../../../runs/vhosts/hash-rings.js';
 import { commandToType, optionToAdd } from '../../../text/advice.js';
@@ -64,14 +66,17 @@ export async function planMigration(
       : (known ?? { ...referenceSpeed, roundTripSeconds: await measureRoundTrip(cluster.api) });
   const planned = planFromSurvey(survey, selection, speed, overrides);
   const moving = planned.vhosts.filter((vhost) => convertedQueues(vhost).length > 0).map(({ name }) => name);
-  const protocols = moving.length === 0 ? [] : await checkAmqp10Clients(cluster, ...moving);
+  const protocols = moving.length === 0 ? [] : await amqp10Blockers(cluster, ...moving);
   const keys: Verdict[] = [];
   for (const { name, routes } of survey.vhosts.filter(({ name }) => moving.includes(name))) {
     const queues = planned.vhosts.filter((vhost) => vhost.name === name).flatMap(convertedQueues);
     const rings = await readRings(cluster, routes, { vhost: name, into: selection.into, queues });
     keys.push(...ringVerdicts(name, rings, overrides));
   }
-  const verdicts = [...planned.verdicts, ...keys, ...toVerdicts('protocols', protocols, '')];
+  const closing = selection.into === undefined ? survey.vhosts.filter(({ name }) => moving.includes(name)) : [];
+  const deleted = await mapSideBySide(closing, (vhost) => autoDeleteVerdicts(cluster, vhost));
+  const losses = [...deleted.flat(), ...toVerdicts('protocols', protocols, '')].map(allowedBy(overrides ?? []));
+  const verdicts = [...planned.verdicts, ...keys, ...losses];
   const ways: PrefetchWays = {
     cannotDeny: !hasFeature(survey.version, 'deprecated_features'),
     kept: selection['keep-classic'],
@@ -94,6 +99,12 @@ export async function planMigration(
     'the speed was not measured: that needs healthy nodes with the shovel plugin, quorum queues, and free disk and memory';
   const advice = missingPlugin(survey, 'rabbitmq_shovel')[0]?.advice;
   return { ...plan, verdicts: [...plan.verdicts, { check: 'speed', level: 'warning', problem, advice }] };
+}
+
+/** Blocks if the lock-out of a virtual host would delete the backlog of an auto-delete queue. Throws API errors. */
+export async function autoDeleteVerdicts({ api }: Cluster, { name, queues }: VhostSurvey): Promise<readonly Verdict[]> {
+  const isExposed = queues.some(({ auto_delete, exclusive, messages }) => auto_delete && !exclusive && messages !== 0);
+  return isExposed ? toVerdicts('queues', await autoDeleteFindings(api, name), '') : [];
 }
 
 /** The pure part of `planMigration`. */

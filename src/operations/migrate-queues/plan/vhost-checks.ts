@@ -135,11 +135,9 @@ function queueStates(vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[]
       'mirrors are not synchronised, so a node failure during the move can lose messages',
       `Synchronise ${stale.length > 1 ? 'each, such as the first' : 'it'}: ${commandToType('sync_queue', [stale[0]?.name ?? ''], { vhost: vhost.name })}`,
     ),
-    ...about(
-      'warning',
-      temporary,
-      'exclusive and auto-delete queues vanish with their messages when their clients are disconnected',
-    ).map((found): RunFinding => ({ ...found, rule: 'temporary-queues' })),
+    ...about('warning', temporary, 'exclusive and auto-delete queues vanish when their clients are disconnected').map(
+      (found): RunFinding => ({ ...found, rule: 'temporary-queues' }),
+    ),
     ...about(
       'warning',
       // The statistics of a nearly empty queue come and go, and hardly change the estimates.

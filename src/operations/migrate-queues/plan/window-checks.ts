@@ -73,6 +73,7 @@ function lockOutLosses(
   const limit = (queue: Queue) => deliveryLimitOf(queue, policyOf(queue), version) ?? Number.POSITIVE_INFINITY;
   const inUse = vhost.queues.filter(({ name, messages }) => consumed.has(name) || (held.has(name) && messages !== 0));
   const bystanders = inUse.filter((queue) => !held.has(queue.name) && !queue.exclusive && !queue.auto_delete);
+  const withoutRetry = bystanders.filter((queue) => limit(queue) === 0);
   const shortTtl = 1000 * Math.max(60, 3 * seconds);
   return [
     ...about(
@@ -83,11 +84,11 @@ function lockOutLosses(
       'Let consumers empty these queues, and then stop them.',
     ).map((found): RunFinding => ({ ...found, override: 'message-loss' })),
     ...about(
-      'warning',
-      bystanders.filter((queue) => limit(queue) === 0),
+      withoutRetry.some(({ messages }) => messages !== 0) ? 'blocker' : 'warning',
+      withoutRetry,
       'the run also disconnects the consumers of queues that it does not change. These queues have the delivery limit 0, so they drop or dead-letter their unacknowledged messages',
       'Stop their consumers first.',
-    ),
+    ).map((found): RunFinding => (found.level === 'blocker' ? { ...found, override: 'message-loss' } : found)),
     ...about(
       'warning',
       bystanders.filter((queue) => limitOf('message-ttl', queue.arguments, policyOf(queue)) <= shortTtl),
