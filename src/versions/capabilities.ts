@@ -221,6 +221,8 @@ export const features = {
   amqp10_transient_by_default: { since: '4.2.0' },
   minimum_frame_of_8192: { since: '4.1.0' },
   message_limit_of_16_mib: { since: '4.0.0' },
+  // rabbitmq_mqtt.schema: mqtt.max_packet_size_authenticated.
+  mqtt_packet_limit: { since: '3.13.0' },
   // rabbit_mqtt_processor: the options of a subscription are a table in its binding, which HTTP shows.
   mqtt_options_in_bindings: { since: '4.1.0' },
   // rabbit_stream_reader: the limit max-connections of a virtual host counts for the stream protocol too.

@@ -76,12 +76,6 @@ interface ConfigDefault extends VersionSpan, Omit<ConfigChange, 'level'> {
 
 export const configDefaults: readonly ConfigDefault[] = [
   {
-    since: '4.0.0',
-    key: /^(rabbit\.)?max_message_size$/,
-    source: 'release notes 4.0.1',
-    problem: 'max_message_size is not set: its default falls from 128 MiB to 16 MiB, and larger messages are refused',
-  },
-  {
     since: '4.2.9',
     until: '4.3.0',
     againSince: '4.3.3',

@@ -163,11 +163,6 @@ const caveats: readonly UpgradeCaveat[] = [
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
-    applies: crosses({ since: '4.0.0' }),
-    message:
-      'quorum queues without a delivery limit get the default limit of 20, beyond which messages are dead-lettered or dropped. Give them a dead-letter exchange, or a policy with another delivery-limit (release notes 4.0.1)',
-  },
-  {
     applies: crosses({ since: '4.3.0' }),
     message:
       "classic queues and streams no longer time out a stuck consumer. A quorum queue cancels that consumer instead of closing the consumer's channel",

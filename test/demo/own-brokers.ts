@@ -120,6 +120,7 @@ function writeFiles(home: string, installations: readonly Installation[], ports:
     const node = `nodes/${nodes[index]}`;
     const paths = {
       CONFIG_FILE: 'rabbitmq.conf',
+      CONFIG_FILES: 'conf.d/*.conf',
       ADVANCED_CONFIG_FILE: 'advanced.config',
       ENABLED_PLUGINS_FILE: 'enabled_plugins',
       MNESIA_BASE: 'data',

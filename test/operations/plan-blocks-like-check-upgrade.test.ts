@@ -52,6 +52,9 @@ const flag = (name: string, state: string): Changes => ({
 });
 const used = (name: string): Changes => ({ 'deprecated-features/used': plus({ name }) });
 const delayed: Changes = { overview: (own: object) => ({ ...own, exchange_types: [{ name: 'x-delayed-message' }] }) };
+const readOnlyOperatorPolicies: Changes = {
+  overview: (own: object) => ({ ...own, is_op_policy_updating_enabled: false }),
+};
 const ram: Changes = { nodes: (rows: readonly object[]) => rows.map((row) => ({ ...row, type: 'ram' })) };
 const ha = policy({ 'ha-mode': 'all' });
 const mirroringUsed = used('classic_queue_mirroring');
@@ -87,6 +90,7 @@ const cases: readonly Case[] = [
   ['amqp_address_v1', '3.13.7', '4.3.6', client({ protocol: 'AMQP 1-0' }), 'amqp_address_v1', deprecated],
   ['mirroring', '3.13.7', '4.2.5', { policies: ha, ...mirroringUsed }, 'mirror'],
   ['mirroring', '3.13.7', '4.2.5', { 'operator-policies': ha, ...mirroringUsed }, 'mirror'],
+  ['delivery-limit', '3.13.7', '4.2.5', readOnlyOperatorPolicies, 'read-only'],
   ['path', '3.13.7', '4.2.5', flag('khepri_db', 'enabled'), 'requires a new cluster'],
   ['path', '4.4.0', '4.99.0', {}, 'does not know'],
   ['flags', '4.1.3', '4.2.5', flag('other', 'state_changing'), 'other', 'flags-off'],

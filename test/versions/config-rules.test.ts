@@ -81,10 +81,10 @@ describe('advanced.config', () => {
 
 it('reports a changed default unless either file sets the value', () => {
   const found = (conf: string, advanced: string) =>
-    configFindings({ 'rabbitmq.conf': conf, 'advanced.config': advanced }, '3.13.7', '4.2.0');
-  expect(found('', '')).toMatchObject([{ level: 'warning', message: expect.stringContaining('16 MiB') }]);
-  expect(found('max_message_size = 33554432', '')).toEqual([]);
-  expect(found('', '[{rabbit, [{max_message_size, 33554432}]}].')).toEqual([]);
+    configFindings({ 'rabbitmq.conf': conf, 'advanced.config': advanced }, '4.4.1', '4.4.2', ['rabbitmq_stomp']);
+  expect(found('', '')).toMatchObject([{ level: 'warning', message: expect.stringContaining('4,000') }]);
+  expect(found('stomp.max_prefetch_count = 9000', '')).toEqual([]);
+  expect(found('', '[{rabbitmq_stomp, [{max_prefetch_count, 9000}]}].')).toEqual([]);
 });
 
 it('includes the findings of skipped series', () => {
@@ -96,7 +96,7 @@ it('never repeats a value', () => {
   const conf = 'mqtt.default_pass = hunter2\nauth_backends.1 = hunter2\nmanagement.uaa_client_secret = hunter2';
   const advanced = '[{rabbitmq_mqtt, [{default_pass, <<"hunter2">>}]}].';
   const found = configFindings({ 'rabbitmq.conf': conf, 'advanced.config': advanced }, '3.11.18', '4.3.5');
-  expect(found).toHaveLength(5);
+  expect(found).toHaveLength(4);
   expect(JSON.stringify(found)).not.toContain('hunter2');
 });
 

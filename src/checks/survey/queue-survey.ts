@@ -21,7 +21,7 @@ export async function surveyQueues(api: ManagementApi, members: readonly Queryab
 
 const columns = [
   ...['type', 'state', 'node', 'leader', 'members', 'durable', 'auto_delete', 'exclusive'],
-  ...['online', 'slave_nodes', 'synchronised_slave_nodes', 'messages', 'arguments'],
+  ...['online', 'slave_nodes', 'synchronised_slave_nodes', 'messages', 'arguments', 'operator_policy'],
 ];
 
 /** Throws NotPermitted if the server omits queues from this user's lists. */

@@ -72,7 +72,7 @@ export const conversionFlags = {
   ),
   'delivery-limit': rabbitctlOnly(
     parsedOption(
-      `delivery-limit for converted queues without a limit of their own; from 3.13 on, rabbitctl sets ${highDeliveryLimit} unless you give "default", which keeps the default of RabbitMQ`,
+      `delivery-limit for converted queues without a limit of their own; from 3.13 on, rabbitctl sets ${highDeliveryLimit} unless you give "default", which keeps the default of RabbitMQ, in an upgrade to 4.x also for existing quorum queues`,
       (word, name) => {
         if (/^(default|[1-9]\d{0,14})$/.test(word)) return word;
         throw new UsageError(`--${name} takes a positive number or "default", not "${word}"`);

@@ -1,15 +1,19 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies } from '../../api/policies.js';
+import { listQueues } from '../../api/queues.js';
+import { queueSubjects } from '../../checks/finding.js';
 import { findLinkLoss } from '../../checks/preflight/federation.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { becomesDenied } from '../../checks/upgrade/deprecations.js';
+import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import { gainsFeature } from '../../versions/capabilities.js';
+import { defaultLimitText, planRetries } from '../rolling-upgrade/keep-retries.js';
 import { clients, confirms, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
 import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.js';
 import { definitions } from './definitions.js';
 import { type Facts, readFacts } from './facts.js';
 import { mirroring } from './mirroring.js';
-import { type Report, toReport, unknown } from './report.js';
+import { orPassed, type Report, toReport, unknown } from './report.js';
 
 /**
  * Checks every hop to `target`, a version or a series, with requests that any node can answer. `permitted` names the
@@ -30,6 +34,7 @@ const checks = [
   confirms,
   mirroring,
   path,
+  retries,
   flags,
   khepri,
   plugins,
@@ -39,6 +44,16 @@ const checks = [
   beyondHttp,
 ];
 
+async function retries({ api, from, to }: Facts): Promise<readonly Verdict[]> {
+  if (!gainsFeature(from, to, 'default_delivery_limit')) return [];
+  const all = await listQueues(api, undefined, ['type', 'arguments', 'policy', 'operator_policy']);
+  const { queues, blockers } = await planRetries(api, all, from);
+  if (queues.length === 0 || blockers.length > 0) return orPassed('delivery-limit', blockers);
+  const problem = `${defaultLimitText}, and these queues have no delivery limit of their own`;
+  const advice = `rolling-upgrade raises their limit to ${highDeliveryLimit}. If you upgrade with another tool, first give their policies the key delivery-limit.`;
+  return orPassed('delivery-limit', [{ level: 'warning', problem, objects: queueSubjects(queues), advice }]);
+}
+
 /** Only a warning: the loss comes with any restart, and not with the new version. */
 async function federation({ api }: Facts): Promise<readonly Verdict[]> {
   const found = await findLinkLoss(api, await listPolicies(api), 'all');
@@ -47,7 +62,7 @@ async function federation({ api }: Facts): Promise<readonly Verdict[]> {
 
 function beyondHttp({ from, to }: Facts): readonly Verdict[] {
   const size =
-    'the default max_message_size falls from 128 MiB to 16 MiB in 4.0, and HTTP does not show the largest message';
+    'the default max_message_size falls from 128 MiB to 16 MiB in 4.0, and HTTP does not show the largest message. rolling-upgrade keeps the old limit';
   return [
     ...(becomesDenied('amqp_filter_set_bug', { from, to }) ? [onlyLogged('amqp_filter_set_bug', to)] : []),
     ...(gainsFeature(from, to, 'message_limit_of_16_mib') ? [unknown('message-size', size)] : []),

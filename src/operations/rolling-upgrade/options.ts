@@ -86,9 +86,11 @@ export function upgradeOptionsOf(flags: UpgradeFlags): RunOptions {
 
 function conversionOf(flags: UpgradeFlags): ConversionChoices | undefined {
   const names = ['default-queue-type', 'delivery-limit', 'dead-letter-strategy'] as const;
-  const given = names.find((name) => flags[name]?.length);
-  if (given === undefined) return undefined;
-  if (!flags['migrate-queues']) throw new UsageError(`--${given} needs --migrate-queues`);
+  if (!names.some((name) => flags[name]?.length)) return undefined;
+  // Without a conversion, `default` is the choice for the quorum queues that exist.
+  const isUpgradeChoice = (name: string) => name === 'delivery-limit' && flags[name] === 'default';
+  const needing = names.find((name) => flags[name]?.length && !isUpgradeChoice(name));
+  if (needing !== undefined && !flags['migrate-queues']) throw new UsageError(`--${needing} needs --migrate-queues`);
   return {
     ...splitQueueTypes(flags['default-queue-type']),
     deliveryLimit: flags['delivery-limit'],

@@ -14,10 +14,13 @@ import { commandToType } from '../../text/advice.js';
 import { linesByNodes, machine } from '../rolling-restart/plan.js';
 import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.js';
 import { rollingUpgradeChecks } from './checks.js';
+import { withKeptDefaults } from './keep-defaults.js';
 
 /** Plans a rolling upgrade. Throws the errors of `makePlan` and `readSettingsFile`. */
 export const planUpgrade: Procedure['plan'] = async (cluster, { members }, options) => {
-  const { plan, verdicts } = await planWithFile(cluster, members, options, rollingUpgradeChecks);
+  const { plan, verdicts } = await withKeptDefaults((kept) =>
+    planWithFile(cluster, members, options, { ...rollingUpgradeChecks, ...kept }),
+  );
   // As a part of an unfinished --via run, this upgrade cannot be typed again with --put. So the advice is a restart.
   const rollout = options.partOf ? {} : rolloutByUpgrade(options);
   return { plan, verdicts: withSettingsFile(withPrefetchWays(verdicts, { rollout }), rollout) };

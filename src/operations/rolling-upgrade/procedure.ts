@@ -19,6 +19,7 @@ import { prepareMachines } from '../rolling-restart/procedure.js';
 import { endRecord } from '../rolling-restart/restart-record.js';
 import { settleComposeVersion } from './compose-version.js';
 import { install } from './install.js';
+import { dropUnusedPolicies, keepDefaults } from './keep-defaults.js';
 import { leftoverHoldWarnings } from './leftover-holds.js';
 import { planUpgrade } from './plan.js';
 import {
@@ -39,6 +40,7 @@ export const rollingUpgrade: Procedure = {
     await stagePackages(engine);
     if (!(await isFileOnMachines(engine))) await passTrial(engine);
     await saveInitialDefinitions(engine);
+    await keepDefaults(engine);
     await holdPackages(engine);
     if (putsFile(engine)) await prepareMachines(engine);
   },
@@ -90,6 +92,8 @@ export const rollingUpgrade: Procedure = {
   releaseNode: async (engine, member, node) => {
     if (putsFile(engine)) await endRecord(engine, member);
     await releaseUpgradedNode(engine, member, node);
-    if (engine.plan.options.byEngine && node.name === engine.plan.nodes[0]?.name) await settleComposeVersion(engine);
+    if (node.name !== engine.plan.nodes[0]?.name) return;
+    await dropUnusedPolicies(engine);
+    if (engine.plan.options.byEngine) await settleComposeVersion(engine);
   },
 };

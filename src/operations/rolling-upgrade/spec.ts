@@ -13,11 +13,21 @@ export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
   ...rollingSpec,
   kind: 'upgrade',
   options: upgradeOptionsOf,
-  states: ['stage', 'trial', 'prepare-machines', 'put-settings', 'install', 'flags', ...rollingSpec.states],
+  states: [
+    'stage',
+    'trial',
+    'keep-defaults',
+    'prepare-machines',
+    'put-settings',
+    'install',
+    'flags',
+    ...rollingSpec.states,
+  ],
   overrides: {
     ...rollingSpec.overrides,
     'unreached-node':
       'leave the feature flags off if a member is missing; with abort: skip a node that cannot be checked',
+    'oversized-messages': 'continue even if RabbitMQ 4 will refuse messages above 16 MiB',
     ...allowing(
       'unsupported-path',
       'unknown-series',

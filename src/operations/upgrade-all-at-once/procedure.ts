@@ -20,6 +20,7 @@ import { holdPackages, saveInitialDefinitions, stagePackages } from '../../runs/
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
 import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
+import { dropUnusedPolicies, keepDefaults, withKeptDefaults } from '../rolling-upgrade/keep-defaults.js';
 import { leftoverHoldWarnings } from '../rolling-upgrade/leftover-holds.js';
 import { rollingUpgrade } from '../rolling-upgrade/procedure.js';
 import { isRamNode, writeStopRecords } from '../stop-cluster/procedure.js';
@@ -66,7 +67,10 @@ export const allAtOnce: Procedure = {
     await watchApplications(engine);
     await rollingUpgrade.after(engine, progress);
   },
-  releaseNode: releaseUpgradedNode,
+  releaseNode: async (engine, member, node) => {
+    await releaseUpgradedNode(engine, member, node);
+    if (node.name === engine.plan.nodes[0]?.name) await dropUnusedPolicies(engine);
+  },
   nodeStatus: rollingStatus,
   planRollback: planAllAtOnceRollback,
   stateAfterAbort: async (engine, node) => {
@@ -84,6 +88,7 @@ async function prepareOutage(engine: Engine): Promise<void> {
     await stagePackages(engine);
     await passTrial(engine);
     await saveInitialDefinitions(engine);
+    await keepDefaults(engine);
     await holdPackages(engine);
     for (const node of nodes) await perform(engine, node, gate);
     for (const node of nodes) await perform(engine, node, hookBefore);
@@ -130,7 +135,9 @@ async function planAllAtOnce(cluster: Cluster, { members }: RunNodes, options: R
       options.packages !== 'command' || member.overview?.rabbitmq_version === member.installed?.rabbitmq;
     return isCurrent ? initialProgress(member, options) : 'to-do';
   };
-  const { plan, verdicts: found } = await makePlan(cluster, members, options, { checks: allAtOnceChecks, standing });
+  const { plan, verdicts: found } = await withKeptDefaults((kept) =>
+    makePlan(cluster, members, options, { checks: { ...allAtOnceChecks, ...kept }, standing }),
+  );
   const verdicts = withSettingsFile(withPrefetchWays(found));
   if (nothingToDo(plan)) return { plan, verdicts };
   // The last node to stop starts first, and converts the shared tables: it needs a disc and the newest data format.

@@ -14,6 +14,7 @@ export const allAtOnceSpec: OperationSpec<Plan, UpgradeFlags> = {
     'stage',
     'trial',
     'export',
+    'keep-defaults',
     'gate',
     'hook-before',
     'block-publish',

@@ -33,6 +33,7 @@ import { hasKhepri } from '../../versions/khepri.js';
 import { flagsRequiredBefore } from '../../versions/version-requirements.js';
 import { affectsClients, planMigration } from '../migrate-queues/plan/migration-plan.js';
 import { rollingUpgradeChecks } from '../rolling-upgrade/checks.js';
+import { keptDefaultChecks } from '../rolling-upgrade/keep-defaults.js';
 import { planWithFile } from '../rolling-upgrade/plan.js';
 import { forecastHops, type HopForecast } from './forecast.js';
 import { planMirroredQueues } from './mirrored-queues.js';
@@ -91,7 +92,7 @@ export async function planWay(
   const putsFirst = putIn === restartFirst || putIn === hops[0];
   const firstHop = await planWithFile(cluster, members, putsFirst ? first.options : withoutFile, checks);
   const ofHops = forecasts.map(async (forecast, index) => {
-    const own = index === 0 ? { declarations } : laterHopChecks;
+    const own = { ...(index === 0 ? { declarations } : laterHopChecks), ...keptDefaultChecks() };
     const found = await preflight(later(forecast.survey), forecast.options, own);
     return [...(index === 0 ? firstHop.verdicts : []), ...found].map((verdict) =>
       hops.length > 1 && hopChecks.has(verdict.check) && !verdict.unchecked

@@ -10,13 +10,12 @@ import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import type { RelaxStep } from '../../runs/records/way.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
-import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
 import { settingFileName } from '../../text/advice.js';
 import { settingsOf } from '../../versions/config-settings.js';
 import { relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { readSettings, relaxedCheckIn, relaxedCheckKey } from '../migrate-queues/plan/survey.js';
 import { hasRelaxedNodes } from '../migrate-queues/plan/vhost-plan.js';
+import { addSettingsFile } from '../rolling-restart/add-settings.js';
 import { compareSettings } from '../rolling-restart/settings-plan.js';
 
 /** Returns no step if the check is on, if a file turns it off, or if rabbitctl cannot add a file on every node. */
@@ -40,7 +39,7 @@ export async function planRelaxedCheck(
   return { state: 'relaxed-check', from, files: [...paths], details };
 }
 
-/** Throws CheckFailed, and the errors of `runAsRoot`. It can be repeated. */
+/** Throws CheckFailed, and the errors of `runAsOwner`. It can be repeated. */
 export async function turnOnRelaxedCheck({ members, stopwatch, signal }: Engine, timeout: number): Promise<void> {
   for (const member of members) {
     signal.throwIfAborted();
@@ -59,16 +58,13 @@ export async function hasRelaxedCheck(cluster: Cluster): Promise<boolean> {
 }
 
 async function addFile(member: NamedNode, timeout: number): Promise<void> {
-  const { name, node } = member;
+  const { name } = member;
   const { value, path } = await readFiles(member);
   if (value === 'true') return;
   const byHand = `Set ${relaxCheck} in its files, then resume.`;
   if (value !== undefined || path === undefined)
     throw new CheckFailed(`the settings of ${name} have changed since the plan was made`, { node: name, hint: byHand });
-  const argv = ['sh', '-c', addSettingsScript, 'rabbitctl', path];
-  const { code, stderr } = await runAsRoot(node.host, argv, { input: content, deadline: timeout * 1000 });
-  if (code !== 0)
-    throw new CheckFailed(`cannot write ${path} for ${name}: ${stderr.trim()}`, { node: name, hint: byHand });
+  await addSettingsFile(member, path, [relaxCheck], timeout);
 }
 
 /** Returns the setting's value in a node's files, and a free place for a file that the broker will read. */
@@ -82,5 +78,3 @@ async function readFiles(member: NamedNode) {
 }
 
 const content = `${relaxCheck}\n`;
-
-export const addSettingsScript = script('operations/upgrade-via/scripts/add-settings.sh');

@@ -31,7 +31,8 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
     'moved-keys': 'with --migrate-queues: continue even if a consistent-hash exchange will send keys to other queues',
     shortfall: 'with resume and --migrate-queues: accept that messages are missing in the queues that the pause named',
     'lost-changes': 'with --migrate-queues: continue even if the end of a partition could undo the migration',
-    'oversized-messages': 'with --migrate-queues: continue even if a queue could hold a message above max_message_size',
+    'oversized-messages':
+      'continue even if RabbitMQ 4 will refuse messages above 16 MiB, or a queue of --migrate-queues could hold one above max_message_size',
     'missing-messages': 'alias of --allow-message-loss',
     'message-loss':
       'with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move',

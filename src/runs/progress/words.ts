@@ -66,6 +66,7 @@ export const stateDescriptions: Readonly<Record<StateName, string>> = {
   stage: 'downloading packages on all hosts',
   trial: 'booting the new version in isolation on all hosts',
   export: 'exporting definitions',
+  'keep-defaults': 'keeping the retries of quorum queues and the maximum message size',
   'block-publish': 'blocking all publishers',
   'await-empty': 'waiting until consumers have emptied the queues',
   remember: 'recording the stop order on every machine',

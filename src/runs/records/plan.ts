@@ -10,6 +10,7 @@ import {
   type Package,
   type PackageChange,
 } from '../../machines/packages/package-manager.js';
+import type { FullPolicy } from '../../queues/quorum/policies.js';
 import type { Way } from './way.js';
 
 /** The plan for one node. */
@@ -57,6 +58,18 @@ export interface SettingChange {
   readonly to?: string;
 }
 
+/** A new operator policy. */
+export interface AddedPolicy extends FullPolicy {
+  readonly vhost: string;
+}
+
+/** A new file in a node's conf.d. */
+export interface AddedFile {
+  readonly node: string;
+  readonly path: string;
+  readonly lines: readonly string[];
+}
+
 /** The ordered work of a run, as data. Stored in the journal and, without the baseline, with the lock. */
 export interface Plan {
   readonly cluster: string;
@@ -82,6 +95,8 @@ export interface Plan {
   readonly afterwards?: FaultTolerance;
   /** For an upgrade in several hops. */
   readonly way?: Way;
+  /** What an upgrade to 4.x writes to keep the defaults of 3.x. Absent if nothing is needed, and in older plans. */
+  readonly keeps?: { readonly policies: readonly AddedPolicy[]; readonly files: readonly AddedFile[] };
   /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
   readonly putStamp?: string;
   /** The digest of each hook and custom command that this copy of the plan lacks, by its option. */

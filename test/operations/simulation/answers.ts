@@ -37,8 +37,9 @@ export function answerOf(world: World, node: SimulatedNode, method: string, path
       if (method === 'POST') return queueAction(world, rest, asRecord(body));
       return ok(world.nonMembers.has(node.name) ? [] : [...queues(world), ...exclusiveQueues(world)]);
     case 'policies':
-      return policy(world, method, rest[1] ?? '', asRecord(body));
+      return policy(world.policies, method, rest[1] ?? '', asRecord(body));
     case 'operator-policies':
+      return policy(world.operatorPolicies, method, rest[1] ?? '', asRecord(body));
     case 'parameters':
     case 'exchanges':
     case 'bindings':
@@ -259,10 +260,10 @@ function parameter(world: World, node: SimulatedNode, method: string, name: stri
   return { status: 201 };
 }
 
-function policy(world: World, method: string, name: string, body: object): Answer {
-  if (method === 'GET') return ok([...world.policies].map(([name, fields]) => ({ vhost: '/', name, ...fields })));
-  if (method === 'DELETE') return world.policies.delete(name) ? { status: 204 } : notFound;
-  world.policies.set(name, body);
+function policy(policies: World['policies'], method: string, name: string, body: object): Answer {
+  if (method === 'GET') return ok([...policies].map(([name, fields]) => ({ vhost: '/', name, ...fields })));
+  if (method === 'DELETE') return policies.delete(name) ? { status: 204 } : notFound;
+  policies.set(name, body);
   return { status: 204 };
 }
 

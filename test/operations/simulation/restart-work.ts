@@ -1,6 +1,7 @@
 // The scripts of a restart that patches, reboots or reconfigures a machine.
 
 import { settingsScript } from '../../../src/checks/survey/next-boot.js';
+import { addSettingsScript } from '../../../src/operations/rolling-restart/add-settings.js';
 import { hookScript, rebootScript } from '../../../src/operations/rolling-restart/patch-and-reboot.js';
 import {
   keepScript,
@@ -11,7 +12,6 @@ import {
 import { identityScript } from '../../../src/operations/rolling-restart/reboot-check.js';
 import { changesScript } from '../../../src/operations/rolling-restart/restart-reasons.js';
 import { endScript, prepareScript, readScript } from '../../../src/operations/rolling-restart/restart-record.js';
-import { addSettingsScript } from '../../../src/operations/upgrade-via/relaxed-check.js';
 import { printSections } from '../../../src/runs/trial/broker-setup.js';
 import { later, powerOff, powerOn } from './machine.js';
 import { settingsOnDisk } from './machine-answers.js';
@@ -24,8 +24,8 @@ export interface Machine {
   readonly notes: Map<string, string>;
   /** The content of conf.d/50-limits.conf. */
   settings: string | undefined;
-  /** The file that an upgrade adds while the broker runs, and when. */
-  added?: { readonly path: string; readonly content: string; readonly under: unknown };
+  /** The files that an upgrade adds while the broker runs, and when. */
+  added?: readonly { readonly path: string; readonly content: string; readonly under: unknown }[];
   /** The broker process in which the relaxed check was turned on. */
   relaxedBroker?: unknown;
   /** The broker does not boot with this text in its settings. */
@@ -54,8 +54,8 @@ export function machineOf(node: SimulatedNode): Machine {
 }
 
 export function isRelaxed(node: SimulatedNode): boolean {
-  const { settings, added, relaxedBroker } = machineOf(node);
-  const atBoot = `${settings} ${added?.under === node.broker ? '' : added?.content}`;
+  const { settings, added = [], relaxedBroker } = machineOf(node);
+  const atBoot = `${settings} ${added.map(({ under, content }) => (under === node.broker ? '' : content))}`;
   return relaxedBroker === node.broker || atBoot.includes('redeclaration = true');
 }
 
@@ -149,18 +149,19 @@ const putBack: Program = (world, node) => {
 };
 
 const settings: Program = (world, node) => {
-  const { settings: content, added } = machineOf(node);
+  const { settings: content, added = [] } = machineOf(node);
   const file = `file:${Buffer.from('/etc/rabbitmq/conf.d/50-limits.conf').toString('base64')}`;
   return {
     stdout: settingsOnDisk(world, {
       ...(content !== undefined && { [file]: content }),
-      ...(added && { [`file:${btoa(added.path)}`]: added.content }),
+      ...Object.fromEntries(added.map(({ path, content }) => [`file:${btoa(path)}`, content])),
     }),
   };
 };
 
 const add: Program = (_world, node, [path = ''], content) => {
-  machineOf(node).added = { path, content, under: node.broker };
+  const others = machineOf(node).added?.filter((file) => file.path !== path) ?? [];
+  machineOf(node).added = [...others, { path, content, under: node.broker }];
   return {};
 };
 

@@ -204,6 +204,7 @@ export class World {
   readonly flags: { name: string; state: string; stability: string; since?: string }[] = [];
   /** The policies of the only virtual host, by name. */
   readonly policies = new Map<string, object>();
+  readonly operatorPolicies = new Map<string, object>();
   /** A log for debugging a failed schedule. */
   readonly story: string[] = [];
   /** The events that rabbitctl reported. */
