@@ -140,7 +140,11 @@ export function consumerItems(api: ManagementApi, vhost?: string, columns?: read
 }
 
 /** Like `consumerItems`, without the subscriptions of the stream protocol. They have a generated tag and channel 0 or none. */
-export function queueConsumerItems(api: ManagementApi, vhost: string, columns: readonly string[]): Items<Consumer> {
+export function queueConsumerItems(
+  api: ManagementApi,
+  vhost: string | undefined,
+  columns: readonly string[],
+): Items<Consumer> {
   const isSubscription = ({ consumer_tag = '', channel_details }: Consumer) =>
     /^stream\.subid-\d+$/.test(consumer_tag) && !channel_details?.number;
   const all = consumerItems(api, vhost, [...new Set([...columns, 'consumer_tag', 'channel_details'])]);

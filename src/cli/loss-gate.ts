@@ -1,4 +1,4 @@
-import { CheckFailed, UsageError } from '../errors.js';
+import { CheckFailed, type CliError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
 import { visible } from '../format/visible.js';
 import type { Loss } from '../queues/loss.js';
 import { andMore } from '../text/first-few.js';
@@ -13,9 +13,8 @@ type Context = CommandInstance['context'];
 export async function passLossGate(invocation: Invocation, instance: CommandInstance, httpError?: unknown) {
   const { context } = instance;
   const { flags, onTerminal, confirm, note } = context;
-  // A sudoers line may allow the command, but not the eval that judges it.
   const unknown = (error: unknown): readonly Loss[] => {
-    if (httpError === undefined || !(error instanceof CheckFailed)) throw error;
+    if (!cannotJudge(error, httpError, context.settings.apiOnly.value)) throw error;
     return [{ object: 'existing queues', effect: `the effect on them is unknown, because ${error.message}` }];
   };
   await acceptSideEffects(
@@ -54,6 +53,12 @@ export async function acceptSideEffects(
     throw new CheckFailed(problem, { hint });
   }
 }
+
+/** True if the command may work although its question has failed, as when sudoers allows it but not `eval`. */
+const cannotJudge = (error: unknown, httpError: unknown, apiOnly: boolean): error is CliError =>
+  httpError === undefined
+    ? apiOnly && error instanceof NotOverHttp && error.cause === undefined
+    : error instanceof CheckFailed || (httpError instanceof NotOverHttp && error instanceof Unavailable);
 
 /** Configuration management relies on what the node tools do. None of them has --pattern. */
 const actsAsTool = ({ command, input }: Invocation): boolean =>

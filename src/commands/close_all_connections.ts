@@ -1,17 +1,20 @@
 import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, milliseconds, text, vhost } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { closeConnections } from '../cli/support/client-connections.js';
+import { closingLosses } from '../cli/support/closing-losses.js';
 import { okValue } from '../cli/support/ok-value.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class CloseAllConnections extends BaseCommand<typeof CloseAllConnections> {
   static override readonly section = 'operations';
   static override summary = 'Closes all client connections to a virtual host or a node';
   static override description =
-    "The clients' unacknowledged messages are delivered again, and their exclusive and auto-delete queues are lost. Clients may reconnect at once. `list_connections` shows who is connected.";
+    "The clients' unacknowledged messages are delivered again, and their exclusive queues are lost. The command stops if an auto-delete queue would lose waiting messages. Clients may reconnect at once. `list_connections` shows who is connected.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;
@@ -22,6 +25,7 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
     global: flag('close connections to the node in all virtual hosts'),
     limit: integer('maximum to close in the virtual host; 0 means all', 0),
     'per-connection-delay': milliseconds('milliseconds to wait after each connection', 0),
+    ...allowMessageLoss,
   };
   static override examples = ['rabbitctl close_all_connections -p shop --limit 100 "moving to another cluster"'];
 
@@ -39,6 +43,16 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
       return `Closing all connections to node ${name} (across all vhosts), reason: ${explanation}...`;
     }
     return `Closing ${limit === 0 ? 'all' : limit} connections in vhost ${vhost}, reason: ${explanation}...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { global, vhost } = this.flags;
+    const target = global ? (await this.cluster.target()).name : undefined;
+    return closingLosses(
+      this.context,
+      (client) => (global ? client.node === target : client.vhost === vhost),
+      httpError,
+    );
   }
 
   async run(): Promise<Result> {

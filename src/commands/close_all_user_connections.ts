@@ -2,24 +2,32 @@ import { listUserConnections } from '../api/connections.js';
 import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { closeConnections } from '../cli/support/client-connections.js';
+import { closingLosses } from '../cli/support/closing-losses.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class CloseAllUserConnections extends BaseCommand<typeof CloseAllUserConnections> {
   static override readonly section = 'operations';
   static override summary = 'Closes all connections of a user';
   static override description =
-    "The clients' unacknowledged messages are delivered again, and their exclusive and auto-delete queues are lost. Clients may reconnect at once. `list_connections user` shows who is connected.";
+    "The clients' unacknowledged messages are delivered again, and their exclusive queues are lost. The command stops if an auto-delete queue would lose waiting messages. Clients may reconnect at once. `list_connections user` shows who is connected.";
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override hasData = false;
   static override risky = true;
   static override args = { username: text('name of the user'), explanation: text('reason sent to the clients') };
+  static override flags = allowMessageLoss;
   static override examples = ["rabbitctl close_all_user_connections alice 'the queue moved'"];
 
   override banner(): Banner {
     return `Closing connections of user ${this.args.username}, reason: ${this.args.explanation}...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    return closingLosses(this.context, ({ user }) => user === this.args.username, httpError);
   }
 
   async run(): Promise<Result> {

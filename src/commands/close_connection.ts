@@ -1,10 +1,12 @@
 import { checkCloseReason } from '../api/connections.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
+import { closingLosses } from '../cli/support/closing-losses.js';
 import { connectionCloser } from '../cluster/connection-closer.js';
 import { NothingToRemove, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class CloseConnection extends BaseCommand<typeof CloseConnection> {
   static override readonly section = 'operations';
@@ -19,16 +21,22 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
     connection_pid: text('pid, as list_connections prints it, or the name of the connection'),
     explanation: text('reason sent to the client'),
   };
-  static override flags = ifExists();
+  static override flags = { ...ifExists(), ...allowMessageLoss };
   static override examples = ['rabbitctl close_connection "10.0.0.1:51234 -> 10.0.0.2:5672" "please reconnect"'];
 
   override banner(): Banner {
     return `Closing connection ${this.args.connection_pid}, reason: ${this.args.explanation}...`;
   }
 
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const connection = this.args.connection_pid;
+    if (httpError === undefined) refusePid(connection);
+    return closingLosses(this.context, ({ name, pid }) => connection === name || connection === pid, httpError);
+  }
+
   async run(): Promise<Result> {
     const { connection_pid: connection, explanation } = this.args;
-    if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP does not support pids');
+    refusePid(connection);
     checkCloseReason(explanation);
     const { rabbitmq } = await this.context.version();
     const close = connectionCloser(this.cluster, { rabbitmq, explanation, signal: this.context.signal });
@@ -36,4 +44,8 @@ export default class CloseConnection extends BaseCommand<typeof CloseConnection>
       throw new NothingToRemove(`there is no connection "${connection}", and it is not a valid pid`, { exitCode: 69 });
     return nothing;
   }
+}
+
+function refusePid(connection: string): void {
+  if (/^<.*>$/.test(connection)) throw new NotOverHttp('HTTP does not support pids');
 }

@@ -1,9 +1,11 @@
 import { deleteUser, isProtectedUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
+import { closingLosses } from '../cli/support/closing-losses.js';
 import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
@@ -17,11 +19,15 @@ export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
   static override risky = true;
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
-  static override flags = ifExists('user');
+  static override flags = { ...ifExists('user'), ...allowMessageLoss };
   static override examples = ['rabbitctl delete_user alice'];
 
   override banner(): Banner {
     return `Deleting user "${this.args.username}" ...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    return closingLosses(this.context, ({ user }) => user === this.args.username, httpError);
   }
 
   async run(): Promise<Result> {

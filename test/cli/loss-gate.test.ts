@@ -68,7 +68,7 @@ describe('a side effect', () => {
     const tool = nodeTool('http://127.0.0.1:1', says);
     const ran = await run(['--config', tool.config, 'delete_queue', 'q']);
     expect(ran).toMatchObject({ code: 69, stderr: expect.stringContaining(text) });
-    expect(tool.calls().map(({ words }) => words[2])).toEqual(['eval']);
+    expect(tool.calls().filter(({ words }) => words.includes('delete_queue'))).toEqual([]);
   });
 });
 
@@ -110,6 +110,19 @@ it.each(['purge_queue', 'delete_queue'])('%s refuses a wildcard that selects mor
   const refused = await type(`${command} --pattern q* --yes`, classic, listed('other'));
   expect(refused).toMatchObject({ code: 64, stderr, hasDeleted: false });
   expect(await type(`${command} --pattern q* --yes`, classic, listed('q2'))).toMatchObject({ hasDeleted: true });
+});
+
+it.each([
+  ['a backlog', {}, 'ann', 69],
+  ['a message in progress', { messages: 1, messages_ready: 0 }, 'ann', 0],
+  ['an exclusive queue', { exclusive: true }, 'ann', 0],
+  ['a consumer that stays', {}, 'bob', 0],
+])('closing the last consumer of an auto-delete queue: %s', async (_, queue, other, code) => {
+  const consumers = ['ann', other].map((user) => ({ queue: classic, channel_details: { user } }));
+  const queues = [{ ...classic, auto_delete: true, ...queue }];
+  const more = { 'GET queues': queues, 'GET consumers': consumers, 'DELETE users/ann': 204 };
+  const ran = await type('delete_user ann', classic, more);
+  expect(ran).toMatchObject({ code, hasDeleted: code === 0 });
 });
 
 describe('the node tool lends no rights to a given login', () => {

@@ -7,6 +7,7 @@ import { run } from './world.js';
 it('does not report a login as lost if it never worked, such as a remote guest', async () => {
   const node = await broker({
     'GET overview': 401,
+    'GET queues': 401,
     'GET whoami': 401,
     'GET users/guest': 401,
     'DELETE users/guest': 401,
@@ -15,7 +16,7 @@ it('does not report a login as lost if it never worked, such as a remote guest',
   const { code, stderr } = await run(['--config', tool.config, 'delete_user', 'guest']);
   expect(code).toBe(0);
   expect(stderr).toMatch(/^Asking the node's own rabbitmqctl: .*\n$/);
-  expect(tool.calls()).toHaveLength(1);
+  expect(tool.calls().filter(({ words }) => words.includes('delete_user'))).toHaveLength(1);
 });
 
 it.each([false, true])(
@@ -25,6 +26,7 @@ it.each([false, true])(
     const node = await broker({
       'GET whoami': (response) =>
         isThere ? json(response, { name: 'me', tags: ['administrator'] }) : refuse(response, 401),
+      'GET queues': [],
       'GET users/me': { name: 'me', tags: ['administrator'] },
       'DELETE users/me': (response) => {
         isThere = false;

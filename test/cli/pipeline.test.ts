@@ -16,6 +16,7 @@ beforeEach(async () => {
     'PUT policies/%2F/p': (response) => refuse(response, 400, 'Validation failed\n\nmax-length must be a number'),
     'GET users/eve': { name: 'eve', tags: [] },
     'DELETE users/eve': 204,
+    'GET queues': [],
   });
 });
 const ask = (...words: readonly string[]): Promise<Ran> => run(['--url', node.url, '--api-only', ...words]);
@@ -157,9 +158,9 @@ describe('exit codes', () => {
 
 describe('--dry-run', () => {
   it('checks, prints the banner, and sends nothing', async () => {
-    expect(await ask('delete_user', 'eve', '--dry-run')).toEqual({
+    expect(await ask('add_vhost', 'shop', '--dry-run')).toEqual({
       code: 0,
-      stdout: 'Deleting user "eve" ...\n',
+      stdout: 'Adding vhost "shop" ...\n',
       stderr: '--dry-run: nothing was run.\n',
     });
     expect(node.seen).toEqual([]);

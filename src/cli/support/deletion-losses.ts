@@ -68,7 +68,7 @@ async function askNode(context: DeletionContext, { vhost, queue }: Deletion, cou
         _ when Type =:= rabbit_quorum_queue; Type =:= rabbit_stream_queue -> element(2, hd(Type:info(R, [members])));
         _ -> [amqqueue:qnode(R)]
       end]])`;
-  const answer = await evaluateOnAnyNode(context, { expression, httpError });
+  const answer = await evaluateOnAnyNode(context, { expression, httpError, isQuick: true });
   return [...answer.matchAll(/^queue (\S*) (\S+) \[(.*)\] (\d+)?/gm)].map(
     ([, name = '', type = '', away, messages]) => ({
       name: Buffer.from(name, 'base64').toString(),

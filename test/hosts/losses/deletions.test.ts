@@ -58,6 +58,25 @@ for (const [suite, prefix] of [
       expect(await type(`delete_queue orders ${named}`, 0)).toMatch(/deleted with 5 (ready )?messages/);
     });
 
+    test.each([15672, 1])('spare the backlog of an auto-delete queue, at port %i', async (port) => {
+      const { broker, type } = await scene(`closing${port}`, port);
+      const { vhost } = broker;
+      const { channel } = await broker.connect();
+      await channel.assertQueue('replies', { autoDelete: true });
+      await channel.prefetch(1);
+      await channel.consume('replies', () => {});
+      for (const _ of 'abcde') channel.sendToQueue('replies', Buffer.from('m'));
+      await expect.poll(() => broker.ask('GET', 'consumers/V'), { timeout: 60_000 }).toHaveLength(1);
+      const listed = await toolSays(host(0), 'list_connections', 'pid', 'user');
+      const pid = new RegExp(`(<\\S+>)\\s+${vhost}$`, 'm').exec(listed)?.[1];
+      const lines = [`close_connection ${pid} why`, `close_all_connections -p ${vhost} why`];
+      for (const line of [...lines, `close_all_user_connections ${vhost} why`, `delete_user ${vhost}`])
+        expect(await type(`${line} --yes`, 69)).toMatch(/"replies".*loses 5 messages/);
+      await type('close_all_user_connections guest why', 0);
+      expect((await channel.checkQueue('replies')).messageCount).toBe(4);
+      await type(`${lines[0]} --allow-message-loss`, 0);
+    });
+
     test('wait for a member that is away', { timeout: 600_000 }, async () => {
       const [overHttp, overSsh] = [await scene('away', 15672), await scene('empty', 1)];
       const { broker } = overHttp;
