@@ -6,6 +6,7 @@ import { usesPattern } from './command-syntax.js';
 import { requestedFormatter } from './flags/global.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
+import { invokedTool } from './program.js';
 
 /** The output settings of this invocation, decided once before any request. */
 export interface OutputPlan {
@@ -41,6 +42,7 @@ export async function outputPlan(command: CommandClass, input: ParsedInput, proc
       stderr: wantsColour(proc.stderr, proc.env, flags.color),
     },
     width: proc.stdout.columns || 80,
+    guardsFormulas: formatter === 'csv' && invokedTool() === undefined,
   };
   const streams = { stdout: proc.stdout, stderr: proc.stderr };
   return {

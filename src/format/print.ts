@@ -22,6 +22,8 @@ export interface PrintOptions {
   /** Scripts parse a piped stdout: the formatters leave it plain even if colour is forced. */
   readonly colour: StreamColours;
   readonly width: number;
+  /** Keeps a spreadsheet from evaluating the fields of the formatter csv. */
+  readonly guardsFormulas?: boolean;
 }
 
 export interface Streams {
@@ -43,6 +45,11 @@ export async function printBanner(options: PrintOptions, streams: Streams): Prom
 }
 
 async function printTo(result: Result, options: PrintOptions, outlets: Outlets): Promise<number> {
+  // Each node's result comes here again, before its lines get their prefix.
+  if (options.guardsFormulas && ['value', 'rows', 'passed'].includes(result.kind)) {
+    const stdout = (await import('./formulas.js')).guardingOutlet(outlets.stdout);
+    return printTo(result, { ...options, guardsFormulas: false }, { ...outlets, stdout }).finally(stdout.end);
+  }
   switch (result.kind) {
     case 'nothing':
       return isJson(options.formatter) ? printValue(successValue(options.node), options, outlets) : 0;

@@ -1,4 +1,5 @@
 import { printJson } from '../api/json.js';
+import { withoutFormulas } from '../format/formulas.js';
 import { visible } from '../format/visible.js';
 import { type Data, isList, isObject } from './shapes/terms.js';
 
@@ -27,6 +28,3 @@ function field(value: Data): string {
   if (isList(value) && value.every((item) => typeof item === 'string')) return field(value.join(', '));
   return isList(value) || isObject(value) ? field(printJson(value)) : printJson(value);
 }
-
-/** Where the list separator is a semicolon, a spreadsheet starts a cell after each one, in spite of the quotes. */
-const withoutFormulas = (text: string): string => text.replace(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'");

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { AmqpTable, Tuple } from '../../src/format/erlang/term.js';
-import { value } from '../../src/format/result.js';
+import { type Result, value } from '../../src/format/result.js';
 import { awkward, list, textOf } from './printing.js';
 
 test('every field in quotes, lines ended by LF', async () => {
@@ -36,4 +36,24 @@ test('the header stays when silent', async () => {
 test.each(Object.entries(awkward))('%s is quoted and otherwise unchanged', async (_, text) => {
   const printed = await textOf(list(['n'], [[text]]), 'csv');
   expect(printed).toBe(`"n"\n"${text.replaceAll('"', '""')}"\n`);
+});
+
+const guarded = { guardsFormulas: true };
+
+test('a name that begins like a formula stays text, and a number stays a number', async () => {
+  const rows = list(['n'], [['=1+1'], ['a;@b'], ['"＝x'], ['-2+3'], [-1], ['a","=b']]);
+  expect(await textOf(rows, 'csv', guarded)).toBe(`"n"\n"'=1+1"\n"a;'@b"\n"'""＝x"\n"'-2+3"\n"-1"\n"a"",""=b"\n`);
+});
+
+test("the same holds for a node tool's output, in any chunks and on several nodes", async () => {
+  const tool: Result = {
+    kind: 'passed',
+    async start(sink) {
+      for (const byte of Buffer.from('"é\n","=é"\n"+x"')) await sink('stdout', Buffer.of(byte));
+      return 0;
+    },
+  };
+  expect(await textOf(tool, 'csv', guarded)).toBe(`"é\n","'=é"\n"'+x"`);
+  const results = new Map([['rabbit@a', () => tool]]);
+  expect(await textOf({ kind: 'perNode', results, parallel: 1 }, 'csv', guarded)).toContain(`rabbit@a: "'+x"`);
 });
