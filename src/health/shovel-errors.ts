@@ -5,7 +5,7 @@ import { asUnknown } from '../errors.js';
 import { shorten } from '../format/prose.js';
 import { visible } from '../format/visible.js';
 import { lines } from '../text/advice.js';
-import { hideSecrets } from '../text/hide-secrets.js';
+import { hideInLogLine } from '../text/hide-secrets.js';
 import { readLogEnd } from './log-end.js';
 
 /** Adds the last logged failure of each shovel. One that keeps trying reports only `starting`, without a reason. */
@@ -18,7 +18,7 @@ export async function withShovelErrors(finding: HealthFinding, { nodes, apiOnly 
     .toSorted((one, other) => one.time.localeCompare(other.time));
   const reasons = finding.objects.slice(0, 5).flatMap(({ name }) => {
     const [line] = failures.findLast(({ text }) => text.startsWith(`Shovel '${name}' `))?.text.split('\n') ?? [];
-    return line === undefined ? [] : shorten(visible(hideSecrets(line)), 300);
+    return line === undefined ? [] : shorten(visible(hideInLogLine(line)), 300);
   });
   return { ...finding, advice: lines(...reasons, finding.advice) };
 }

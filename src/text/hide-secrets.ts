@@ -208,9 +208,26 @@ export function hideInErlangConfig(file: string): HiddenConfig {
   return { text, secrets };
 }
 
+/** For a line that a broker has logged, or its reason for a failure. */
+export const hideInLogLine = (line: string): string => withoutLogins(line, hideSecrets);
+
+/**
+ * The broker removes a login up to its first `@`, so the rest of a password that has one looks like a user, a host or a
+ * path. `hide` gets a login with a password in its place, and so extends it as far as it would extend any other.
+ */
+const withoutLogins = (text: string, hide: (text: string) => string): string =>
+  hide(text.replace(loggedLogin, `$1$2$3${hidden}:${hidden}@`)).replace(/(?<=\/)\*\*\*:\*\*\*/g, hidden);
+
+/** Only the brackets of a shovel's message and quotes show that a login goes on after a space. */
+const loggedLogin =
+  /((?<=\(URI: )amqps?:\/\/).*@(?=[^\s@]*\))|((?<=")amqps?:\/\/)[^"\n]*@|(\bamqps?:(?:\\?\/){2})(?:[^\s"]|"(?![,>}\]]))*@/gi;
+
 /** For a broker's log. The boot banner has an unsalted hash of the cookie. */
 export const hideInLog = (log: string, known: readonly string[]): string =>
-  hideInBrokerOutput(hidePrivateKeys(log), known).replace(/(cookie hash *: *)\S+/g, `$1${hidden}`);
+  withoutLogins(hidePrivateKeys(log), (text) => hideInBrokerOutput(text, known)).replace(
+    /(cookie hash *: *)\S+/g,
+    `$1${hidden}`,
+  );
 
 /** A broken line has no reliable end of a value, so everything after the start of a secret is masked. */
 export function hideInBrokenToml(line: string): string {

@@ -37,11 +37,11 @@ it.each(['cat <<END', 'KEY="open'])('hides everything after %s', (start) => {
 });
 
 it.each([
-  ['rabbitmq', '/var/lib/rabbitmq amqp://a:rabbitmq@b', '/var/lib/rabbitmq amqp://a:***@b', true],
+  ['rabbitmq', '/var/lib/rabbitmq amqp://a:rabbitmq@b', '/var/lib/rabbitmq amqp://***@b', true],
   ['admin1', "user 'admin1' authenticated", "user 'admin1' authenticated", true],
   ['password', '{password,"password"}', '{password,"***"}', true],
   ['connection', 'accepting AMQP connection\nnext', '***\nnext', false],
-  ['sunshine', 'bind with sunshine\namqp://a:sunshine@b', '***\namqp://a:***@b', false],
+  ['sunshine', 'bind with sunshine\namqp://a:sunshine@b', '***\namqp://***@b', false],
   ['x7!kQ2', 'bind with x7!kQ2', 'bind with ***', false],
 ])('no mask spells out the password %s', (password, text, shown, keepsWord) => {
   const log = { path: 'nodes/a/log.txt', text, isLog: true } as const;

@@ -7,7 +7,15 @@ import { DataError } from '../../src/errors.js';
 import { errorText } from '../../src/format/error-text.js';
 import { errorLine } from '../../src/output/print-output.js';
 import { planJson } from '../../src/runs/progress/plan-text.js';
-import { hideInArgument, hideInJson, hideInReport, hideInUri, hideSecrets } from '../../src/text/hide-secrets.js';
+import {
+  hideInArgument,
+  hideInJson,
+  hideInLog as hideInLogFile,
+  hideInLogLine,
+  hideInReport,
+  hideInUri,
+  hideSecrets,
+} from '../../src/text/hide-secrets.js';
 import { run } from '../cli/world.js';
 
 const leak = /SEC|RET|83,69,67/;
@@ -59,6 +67,27 @@ describe('a URI as people write it', () => {
       expect(shown).not.toMatch(leak);
       expect(shown).toContain('rabbit@mq2');
     });
+  });
+});
+
+describe('the rest of a password, which the broker logs as a part of the address', () => {
+  const logged = (excluded: string) =>
+    uris(excluded, ['amqp://', 'amqps://']).map((uri) => uri.replace(/(?<=:\/\/).*?:/, ''));
+
+  it.each<[string, string, (uri: string) => string]>([
+    ['a shovel', '', (uri) => `Shovel 'west' failed to connect (URI: ${uri}): unknown host on rabbit@mq2`],
+    ['a link', ' "', (uri) => `Federation did not connect to exchange 'x' on ${uri} from rabbit@mq2`],
+    ['a term', '"', (uri) => `{upstream,<<"${uri}">>, rabbit@mq2}`],
+  ])('is hidden in the line of %s', async (_, excluded, embed) => {
+    await forAll(logged(excluded), (uri) => {
+      expect(hideInLogLine(embed(uri))).not.toMatch(leak);
+      expect(hideInLogFile(embed(uri), [])).not.toMatch(leak);
+    });
+  });
+
+  it('leaves the address, and a URI without a login', () => {
+    const line = (login: string) => `failed to connect (URI: amqp://${login}west/shop): nodedown rabbit@mq2`;
+    expect([line(''), line('SEC RET@')].map(hideInLogLine)).toEqual([line(''), line('***@')]);
   });
 });
 
@@ -126,7 +155,8 @@ describe('a caller that forgets a secret shows none', () => {
 });
 
 it.each([
-  ['é amqp://u:SECRET@h\nlast amqp://u:SECRET@h', 'é amqp://u:***@h\nlast amqp://u:***@h'],
+  ['é amqp://u:SECRET@h\nlast amqp://u:SECRET@h', 'é amqp://***@h\nlast amqp://***@h'],
+  ['["(URI: amqp://SECRET@h/v): down","next"]\n', '["(URI: amqp://***@h/v): down","next"]\n'],
   ['["{password,\\"SECRET\\"}","next"]\n', '["{password,\\"***\\"}","next"]\n'],
 ])('hides the secrets of the log %j, which arrives byte by byte', async (log, expected) => {
   const chunks: Uint8Array[] = [];

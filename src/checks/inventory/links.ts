@@ -7,7 +7,7 @@ import type { Node } from '../../cluster/cluster.js';
 import { vhostsOfHiddenShovels } from '../../cluster/visibility.js';
 import { NotFound } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
+import { hideInLogLine } from '../../text/hide-secrets.js';
 import { hiddenVhostsReason } from '../facts/missing-data.js';
 import { firstNode } from '../facts/node-queries.js';
 import { answering, type Snapshot } from '../facts/snapshot.js';
@@ -165,7 +165,7 @@ async function definedShovels(api: ManagementApi): Promise<readonly Parameter[] 
 /** A reason may be a stack trace, and may quote a URI. */
 function reasonText(state: unknown, reason: unknown): string {
   if (reason === undefined) return String(state);
-  const text = hideSecrets(String(reason)).replace(/\s+/g, ' ');
+  const text = hideInLogLine(String(reason)).replace(/\s+/g, ' ');
   return `${state}: ${text.slice(0, 200)}${text.length > 200 ? '…' : ''}`;
 }
 

@@ -1,7 +1,7 @@
 import type { Node } from '../../cluster/cluster.js';
 import type { Settings } from '../../config/settings.js';
 import { type PassThroughResult, type Result, value } from '../../format/result.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
+import { hideInLogLine } from '../../text/hide-secrets.js';
 
 /** Hides the secrets in a broker's log, line by line: it logs a refused URI with its password. */
 export function hideInLog(tool: PassThroughResult): PassThroughResult {
@@ -41,7 +41,7 @@ export async function consoleTail(
   const container = await containerWithLog(node);
   if (container === undefined) return undefined;
   const text = await lastConsoleLines(container, count);
-  const lines = text === '' ? [] : text.replace(/\n$/, '').split('\n').map(hideSecrets);
+  const lines = text === '' ? [] : text.replace(/\n$/, '').split('\n').map(hideInLogLine);
   return value(outputFormat === 'text' ? lines.join('\n') : lines);
 }
 
@@ -64,10 +64,10 @@ function hideInLines(bytes: Buffer): Buffer {
 
 /** The formatters json and erlang quote each line, and must stay readable for a program. */
 function hideInLine(line: string): string {
-  if (!/^[\s,[{<]*"/.test(line) || /^".*[^\\]" not a valid URI/.test(line)) return hideSecrets(line);
+  if (!/^[\s,[{<]*"/.test(line) || /^".*[^\\]" not a valid URI/.test(line)) return hideInLogLine(line);
   return line.replace(/"([^"\\]*(?:\\.[^"\\]*)*)"/g, (literal, escaped: string) => {
     const text = escaped.replace(/\\(["\\])/g, '$1');
-    const shown = hideSecrets(text);
+    const shown = hideInLogLine(text);
     return shown === text ? literal : JSON.stringify(shown);
   });
 }

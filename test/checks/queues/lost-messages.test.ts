@@ -137,7 +137,7 @@ describe('shovels', () => {
       'GET parameters/shovel': ['moved', 'dead', 'absent'].map((name) => ({ vhost: '/', name })),
     };
     expect(findingLines(await healthOf([{ view, answers }]))).toEqual([
-      'warning shovels: shovels do not run: dead (terminated: cannot reach "amqp://u:***@west"), absent (no node reports it)',
+      'warning shovels: shovels do not run: dead (terminated: cannot reach "amqp://***@west"), absent (no node reports it)',
     ]);
   });
 
