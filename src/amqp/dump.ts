@@ -1,15 +1,14 @@
 import { getQueueCounts, type Queue } from '../api/queues.js';
 import { systemClock } from '../async/clock.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { CheckFailed, CliError, Unavailable, UsageError } from '../errors.js';
+import { CheckFailed, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
-import { type DeliveryLimit, findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import { type DeliveryLimit, findDeliveryLimit } from '../queues/rules/delivery-limit.js';
 import { hasSingleConsumer } from '../queues/single-consumer.js';
 import { findWithheld, withheldText } from '../queues/withheld-messages.js';
-import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { withoutDeliveryCounts, withoutHeaders } from './added-headers.js';
-import { amqp10Losses, convertsAmqp10, findAmqp10Use } from './amqp10.js';
+import { amqp10Losses, convertsAmqp10 } from './amqp10.js';
 import { countQueue } from './count-queue.js';
 import { DumpFile } from './dump-file.js';
 import { findQueue } from './find-queue.js';
@@ -72,8 +71,10 @@ export class Dump {
     const { cluster, signal, note } = this.#context;
     const definition = await findQueue(cluster, vhost, queue);
     this.#type = definition.type;
-    await this.#checkType();
-    await this.#checkClients();
+    this.#checkType();
+    if (this.#type === 'quorum') this.#deliveryLimit = await findDeliveryLimit(cluster, vhost, queue);
+    if (this.#request.removes && !this.#request.isQuiet && convertsAmqp10((await cluster.version()).rabbitmq))
+      note(`If a message came over AMQP 1.0, its copy lacks ${amqp10Losses}.`);
     const [guard, check] = await Promise.all([
       MemoryGuard.open(cluster.api, vhost, { ...definition, name: queue }),
       ReloadCheck.open(cluster, this.#request, note),
@@ -122,44 +123,14 @@ export class Dump {
       );
   }
 
-  async #checkType(): Promise<void> {
-    const { vhost, queue, removes, offset } = this.#request;
+  #checkType(): void {
+    const { queue, removes, offset } = this.#request;
     if (this.#type === 'stream' && removes)
       throw new UsageError(`queue "${queue}" is a stream, and reading removes nothing from a stream`, {
         hint: 'Omit --remove.',
       });
     if (this.#type !== 'stream' && offset !== undefined)
       throw new UsageError(`--offset needs a stream, and "${queue}" is a ${this.#type} queue`);
-    if (this.#type !== 'quorum') return;
-    const found = await findDeliveryLimit(this.#context.cluster, vhost, queue);
-    if (found instanceof CliError) throw found;
-    this.#deliveryLimit = found;
-    // With --remove, only a failure returns messages. Under a low limit, that can cost a whole batch.
-    if (found === undefined || !isLowLimit(found.limit) || (removes ? found.limit >= 3 : !found.countsNacks)) return;
-    const question = [
-      `A dump that ${removes ? 'fails' : 'keeps the messages'} counts against the delivery limit of queue "${queue}", which is ${found.limit}.`,
-      'The queue drops or dead-letters a message that passes the limit.',
-      `To look without counting: ${commandToType('peek', [queue, '1'], { vhost })}`,
-      'Dump the queue?',
-    ];
-    if (!(await this.#context.confirm(question.join('\n')))) throw new UsageError('not confirmed, so nothing was read');
-  }
-
-  /** Not every AMQP 1.0 message can be recognised. */
-  async #checkClients(): Promise<void> {
-    const { vhost, removes, allowsInexact } = this.#request;
-    const { cluster, note } = this.#context;
-    if (!removes || !convertsAmqp10((await cluster.version()).rabbitmq)) return;
-    const use = await findAmqp10Use(cluster, [vhost]);
-    if (use?.isKnown) await this.#warn(use.text, { asks: this.#context.interactive && !allowsInexact });
-    else if (use !== undefined || !this.#request.isQuiet)
-      note(`If a message came over AMQP 1.0, its copy lacks ${amqp10Losses}.`);
-  }
-
-  async #warn(text: string, { asks }: { readonly asks: boolean }): Promise<void> {
-    const { note, confirm } = this.#context;
-    note(`Warning: ${text}`);
-    if (asks && !(await confirm('Dump the queue?'))) throw new UsageError('not confirmed, so nothing was read');
   }
 
   async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue, guard: MemoryGuard) {
@@ -189,7 +160,9 @@ export class Dump {
         risk.fitting === undefined ? 'cannot stop before the memory alarm begins' : 'stops when memory runs short';
       // A script may go on if the guard can stop it in time, or if the estimate is only the worst case.
       const asks = this.#context.interactive || (risk.fitting === undefined && guard.messageBytes !== undefined);
-      await this.#warn(`${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`, { asks });
+      note(`Warning: ${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`);
+      if (asks && !(await this.#context.confirm('Dump the queue?')))
+        throw new UsageError('not confirmed, so nothing was read');
     }
     return reader.read(count, { polls });
   }

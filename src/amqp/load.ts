@@ -8,9 +8,10 @@ import { CliError, DataError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { changeQueueCommand } from '../queues/rules/arguments.js';
 import { entranceOf, openEntrance, refusedRetries, visiblePermissions } from '../queues/rules/entrance.js';
+import { findDroppingQueues } from '../queues/rules/overflow.js';
 import { limitOf, policyDefinitionOf, readVhostPolicies } from '../queues/rules/policy.js';
 import { readReadySample } from '../queues/rules/queue-facts.js';
-import { hasLimit, lengthLimitsOf } from '../queues/rules/room.js';
+import { queuesReachedBy, reachedQueues, readRoutes } from '../queues/rules/routes.js';
 import { fileError } from '../system/file-error.js';
 import { decodeChunks } from '../text/text-input.js';
 import { Confirms } from './confirms.js';
@@ -58,20 +59,25 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
   const { vhost, amqpUrl: url } = request;
   const { cluster, signal, note } = context;
   const target = await checkTarget(request, cluster);
-  const user = await getCurrentUser(cluster.api);
+  const [user, { dropping, reach }] = await Promise.all([getCurrentUser(cluster.api), findReach(request, cluster)]);
   const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (load-messages)', warn: note });
-  const budget =
-    target?.limits &&
-    new LoadBudget(target.name, target.limits, {
-      count: async () => (await countQueue(session, cluster, vhost, target.queue)).ready,
-      sample: () => readReadySample(cluster.api, vhost, target.name),
-    });
+  const budgets = new Map(
+    dropping.map((queue) => [
+      queue.name,
+      new LoadBudget(queue.name, queue, {
+        count: async () => (await countQueue(session, cluster, vhost, queue.definition)).ready,
+        sample: () => readReadySample(cluster.api, vhost, queue.name),
+      }),
+    ]),
+  );
+  const budgetsOf = (message: Message) =>
+    budgets.size === 0 ? [] : reach(message).flatMap((name) => budgets.get(name) ?? []);
   const wayIn = new WayIn(cluster.api, vhost, (queue) => openForLoad(context, vhost, queue));
   const warn = (text: string) => note(`Warning: ${text}`);
   try {
     if (target?.type === 'quorum' && Number.isFinite(target.expires)) warn(quorumLeaseText(vhost, target));
     return await keepingLeases(cluster, target ? [target] : [], { vhost, url, warn }, () =>
-      publishLines(request, { session, wayIn, budget, user, signal }),
+      publishLines(request, { session, wayIn, budgetsOf, user, signal }),
     );
   } finally {
     await session.close();
@@ -82,23 +88,32 @@ const quorumLeaseText = (vhost: string, { name, expires }: LeasedQueue): string 
   `quorum queue "${name}" is deleted with its messages once it has had no consumer for ${expires / 1000} s, and loading messages does not restart that timer (x-expires).
 Keep a consumer on the queue. A delay queue has no consumer, so it must be a classic queue: ${changeQueueCommand(vhost, name, { 'x-queue-type': 'classic' })}`;
 
-/** Returns the target if it is a queue, with its `limits` if the load must guard them. Throws DataError if the target does not exist. */
-async function checkTarget({ vhost, target, allowsOverflow }: LoadRequest, cluster: Cluster) {
+/** Returns the target if it is a queue. Throws DataError if the target does not exist. */
+async function checkTarget({ vhost, target }: LoadRequest, cluster: Cluster) {
   if ('queue' in target) {
     const queue = await findQueue(cluster, vhost, target.queue);
     const [{ rabbitmq }, policies] = await Promise.all([cluster.version(), readVhostPolicies(cluster.api, vhost)]);
     const policy = policyDefinitionOf(queue, policies, rabbitmq);
-    const limits = lengthLimitsOf(queue, policy, rabbitmq);
-    // A load stops by itself at the first refusal.
-    const isGuarded = !allowsOverflow && hasLimit(limits) && limits.overflow === 'drop-head';
     const expires = limitOf('expires', queue.arguments, policy);
-    return { name: target.queue, type: queue.type, expires, queue, limits: isGuarded ? limits : undefined };
+    return { name: target.queue, type: queue.type, expires };
   }
   await mapNotFound(
     getExchange(cluster.api, vhost, target.exchange || 'amq.default'),
     (cause) => new DataError(`There is no exchange "${target.exchange}" in virtual host "${vhost}"`, { cause }),
   );
   return undefined;
+}
+
+/** Returns the queues that would drop their oldest messages, and those that a message reaches. Other full queues stop a load by refusing. */
+async function findReach({ vhost, target, allowsOverflow }: LoadRequest, cluster: Cluster) {
+  const find = async (names?: readonly string[]) => (allowsOverflow ? [] : findDroppingQueues(cluster, vhost, names));
+  if ('queue' in target) return { dropping: await find([target.queue]), reach: () => [target.queue] };
+  const { exchange } = target;
+  const routes = exchange === '' || allowsOverflow ? new Map() : await readRoutes(cluster.api, vhost);
+  return {
+    dropping: await find(exchange === '' ? undefined : reachedQueues(routes, { exchange })),
+    reach: ({ routingKey, properties }: Message) => queuesReachedBy(routes, exchange, routingKey, properties.headers),
+  };
 }
 
 /** Opens the queue's entrance, and warns of consumers that cannot retry through it. Throws AccessRefused. */
@@ -128,12 +143,12 @@ async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: strin
 interface Publishing {
   readonly session: AmqpSession;
   readonly wayIn: WayIn;
-  readonly budget: LoadBudget | undefined;
+  readonly budgetsOf: (message: Message) => readonly LoadBudget[];
   readonly user: CurrentUser;
   readonly signal: AbortSignal;
 }
 
-async function publishLines(request: LoadRequest, { session, wayIn, budget, user, signal }: Publishing) {
+async function publishLines(request: LoadRequest, { session, wayIn, budgetsOf, user, signal }: Publishing) {
   const { source, input, fromLine, target } = request;
   const confirms = new Confirms(session, signal, request.timeout);
   // A pipe may stay silent for long.
@@ -150,7 +165,8 @@ async function publishLines(request: LoadRequest, { session, wayIn, budget, user
             'queue' in target
               ? (wayIn.known(target.queue, message) ?? (await wayIn.find(target.queue, message)))
               : target.exchange;
-          if (budget !== undefined && !budget.take(message.body.length)) {
+          for (const budget of budgetsOf(message)) {
+            if (budget.take(message.body.length)) continue;
             await confirms.awaitAll();
             await budget.recount(message.body.length, signal);
           }

@@ -36,7 +36,8 @@ export class WayIn {
 
   /** Throws AccessRefused if the login may use no way that fits, and other API errors. */
   async find(queue: string, message: Message): Promise<string> {
-    if (fitsDefaultExchange(queue, message)) this.#mayUseDefault ??= await this.#askForDefault();
+    if (fitsDefaultExchange(queue, message))
+      this.#mayUseDefault ??= await mayUseDefaultExchange(this.#api, this.#vhost);
     const known = this.known(queue, message);
     if (known !== undefined) return known;
     try {
@@ -47,18 +48,17 @@ export class WayIn {
     }
     return this.find(queue, message);
   }
+}
 
-  /** A refusal over AMQP would close the channel, and lose the confirms of earlier messages. */
-  async #askForDefault(): Promise<boolean> {
-    const [api, vhost] = [this.#api, this.#vhost];
-    const [user, permissions] = await Promise.all([whoAmI(api), visiblePermissions(api, vhost)]);
-    const own = permissions?.find((row) => row.user === user);
-    const listed = own && permits(own.write, 'amq.default');
-    if (listed !== undefined) return listed;
-    // No queue has an empty name, so this message reaches nobody.
-    const probe = { exchange: '', routing_key: '', properties: {}, payload: Buffer.of() };
-    return (await publish(api, vhost, probe).catch(asUnknown)) !== undefined;
-  }
+/** Asks over HTTP: a refusal over AMQP would close the channel, and lose the confirms of earlier messages. */
+export async function mayUseDefaultExchange(api: ManagementApi, vhost: string): Promise<boolean> {
+  const [user, permissions] = await Promise.all([whoAmI(api), visiblePermissions(api, vhost)]);
+  const own = permissions?.find((row) => row.user === user);
+  const listed = own && permits(own.write, 'amq.default');
+  if (listed !== undefined) return listed;
+  // No queue has an empty name, so this message reaches nobody.
+  const probe = { exchange: '', routing_key: '', properties: {}, payload: Buffer.of() };
+  return (await publish(api, vhost, probe).catch(asUnknown)) !== undefined;
 }
 
 /** True if the default exchange would deliver the message to this queue alone. */

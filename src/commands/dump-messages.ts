@@ -2,16 +2,18 @@ import type { Dump } from '../amqp/dump.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
 import { amqpUrl } from '../cli/flags/queues.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { httpTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 
 export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Writes the messages of a queue or stream to a file or stdout, one JSON object per line';
   static override description =
-    'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. With --remove, the file is their only copy, and `load-messages` publishes them again. Delayed messages cannot be dumped before they are due: if some stay, --remove exits with 69. `describe-queue` shows how many there are.';
+    'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. The command refuses if a message would pass that limit, or if it cannot ask the node tool about that. With --remove, the file is their only copy, and `load-messages` publishes them again. Delayed messages cannot be dumped before they are due: if some stay, --remove exits with 69. `describe-queue` shows how many there are.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'management',
@@ -30,6 +32,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     limit: parsedOption('maximum number of messages', parsePositiveInteger),
     offset: integer('for a stream: the offset to start at; by default, the first', undefined),
     'allow-inexact': flag('with --remove: also remove messages that load-messages cannot publish exactly'),
+    ...allowMessageLoss,
     'amqp-url': amqpUrl,
   };
   static override examples = [
@@ -49,6 +52,12 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
       throw new UsageError('without --file, stdout has the messages, which are always NDJSON', {
         hint: 'Omit the output format, or add --file to get the summary in that format.',
       });
+  }
+
+  override async sideEffects(): Promise<readonly Loss[]> {
+    const { vhost, limit, remove: removes, 'allow-inexact': allowsInexact } = this.flags;
+    const { dumpLosses } = await import('../amqp/dump-losses.js');
+    return dumpLosses(this.cluster, { vhost, queue: this.args.queue, removes, limit, allowsInexact });
   }
 
   async run(): Promise<Result> {

@@ -1,20 +1,25 @@
+import { isUtf8 } from 'node:buffer';
+import { bodyOf, isLastDelivery, putBack } from '../amqp/put-back.js';
+import { mayUseDefaultExchange } from '../amqp/way-in.js';
 import { ackModes, getMessages, type Message } from '../api/messages.js';
-import { asRecord } from '../api/shapes.js';
 import { mapMissingObject } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';
 import { counted } from '../format/prose.js';
 import type { Layout, Result, Rows } from '../format/result.js';
-import { findDeliveryLimit, isLowLimit } from '../queues/rules/delivery-limit.js';
+import type { Loss } from '../queues/loss.js';
+import { findDeliveryLimit } from '../queues/rules/delivery-limit.js';
+import { countLastDeliveries, requeueLosses } from '../queues/rules/last-delivery.js';
 import { commandToType, lines } from '../text/advice.js';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Fetches messages from the head of a queue and, by default, requeues them';
   static override description =
-    'Fetching is no mere look: requeued messages are marked as redelivered, which can count against the delivery limit of a quorum queue. An --ack-mode that ends in requeue_false removes the messages for good. `peek` shows a message of a quorum queue without fetching it.';
+    'Requeued messages are marked as redelivered, which can count against the delivery limit of a quorum queue. The command refuses to requeue a message that would pass that limit. If it cannot ask the node tool, it publishes a copy of such a message to the end of the queue. An --ack-mode that ends in requeue_false removes the messages for good. `peek` shows a message of a quorum queue without fetching it.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override guide = 'docs/describe.md';
   static override readonly formatter = 'table';
@@ -30,11 +35,15 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
       ),
     ),
     truncate: rabbitctlOnly(byteSize('maximum bytes to show of each payload; a terminal shows 16 KiB by default')),
+    ...allowMessageLoss,
   };
   static override examples = [
     "rabbitctl get_messages orders -p shop --count 10 -o json | jq '.[].payload'",
     'rabbitctl get_messages orders --truncate 100',
   ];
+
+  /** The delivery limit, if only the fetch itself can show which messages have reached it. */
+  #uncheckedLimit: number | undefined;
 
   override validate(): void {
     if (this.flags.count < 1) throw new UsageError('--count must be at least 1');
@@ -46,12 +55,27 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     return `Getting messages from queue "${this.args.queue}" in vhost "${this.flags.vhost}" ...`;
   }
 
+  override async sideEffects(): Promise<readonly Loss[]> {
+    const { cluster, args, flags } = this;
+    const { vhost, count, 'ack-mode': mode } = flags;
+    const found = mode.endsWith('false') ? undefined : await findDeliveryLimit(cluster, vhost, args.queue);
+    if (found === undefined || (!found.countsNacks && mode === 'ack_requeue_true')) return [];
+    const look = { ...found, vhost, queue: args.queue, count };
+    const spent = await countLastDeliveries(cluster, look);
+    if (spent !== undefined || !found.countsNacks || !(await mayUseDefaultExchange(cluster.api, vhost)))
+      return requeueLosses(cluster, look, spent);
+    this.#uncheckedLimit = found.limit;
+    return [];
+  }
+
   async run(): Promise<Result> {
     const { cluster, args, flags } = this;
     const { vhost, count, truncate } = flags;
     const removes = ['ack_requeue_false', 'reject_requeue_false'].includes(flags['ack-mode']);
-    const request = getMessages(cluster.api, vhost, args.queue, { count, ackmode: flags['ack-mode'], truncate });
-    const messages = await mapMissingObject(
+    const limit = this.#uncheckedLimit;
+    const options = { count, ackmode: flags['ack-mode'], truncate: limit === undefined ? truncate : undefined };
+    const request = getMessages(cluster.api, vhost, args.queue, options);
+    const fetched = await mapMissingObject(
       cluster.api,
       vhost,
       request,
@@ -64,15 +88,35 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
       const loss = `The broker may have removed up to ${counted(count, 'message')}, and none was printed.`;
       throw Object.assign(error, { hint: [loss, error.hint].filter(Boolean).join('\n') });
     });
+    const messages = limit === undefined ? fetched : fetched.map((message) => truncated(message, truncate));
     const { messageBlocks } = await import('../describe/message-text.js');
     // The terminal has the only copy of a message that was removed.
     const view = (_: unknown, layout: Layout) => messageBlocks(messages, removes || truncate !== undefined, layout);
     this.#warnOfCutAnswer(messages);
-    if (messages.length > 0) {
-      if (removes) return { ...this.#removed(messages), view };
-      await this.#warnOfDeliveryLimit(messages);
-    }
-    return { kind: 'rows', columns, rows: messages.map(rowOf), streamed: false, view };
+    if (messages.length > 0 && removes) return { ...this.#removed(messages), view };
+    const rows: Rows = { kind: 'rows', columns, rows: messages.map(rowOf), streamed: false, view };
+    const spent = limit === undefined ? [] : fetched.filter((message) => isLastDelivery(message, limit));
+    if (spent.length > 0)
+      await this.#putBack(spent, {
+        ...rows,
+        rows: fetched.map(rowOf),
+        view: (_, layout) => messageBlocks(fetched, true, layout),
+      });
+    return rows;
+  }
+
+  /** After a failure, `partial` prints the only copy of the messages. */
+  async #putBack(spent: readonly Message[], partial: Rows): Promise<void> {
+    const { cluster, args, flags, note } = this.context;
+    const problem = `This fetch took ${counted(spent.length, 'message')} past the delivery limit of queue "${args.queue}"`;
+    await putBack(cluster.api, flags.vhost, args.queue, spent).catch((error: unknown) => {
+      if (!(error instanceof CliError)) throw error;
+      throw Object.assign(error, {
+        partial,
+        hint: `${problem}, and not all could be published again. Keep the output.`,
+      });
+    });
+    note(`${problem}, so rabbitctl published a copy of each to the end of the queue.`);
   }
 
   #removed(messages: readonly Message[]): Rows {
@@ -111,28 +155,19 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
       `To read all messages over AMQP: ${dump}`,
     ];
   }
-
-  async #warnOfDeliveryLimit(messages: readonly Message[]): Promise<void> {
-    const { cluster, args, flags, note } = this.context;
-    const found = await findDeliveryLimit(cluster, flags.vhost, args.queue);
-    if (found instanceof CliError)
-      return note(`Warning: the delivery limit of queue "${args.queue}" could not be checked: ${found.message}`);
-    if (found === undefined || (!found.countsNacks && flags['ack-mode'] === 'ack_requeue_true')) return;
-    const spent = messages.filter((message) => earlierDeliveries(message) >= found.limit).length;
-    if (spent === 0 && !isLowLimit(found.limit)) return;
-    const effect =
-      spent > 0
-        ? `With this call, ${counted(spent, 'message')} passed the limit: the queue drops or dead-letters them.`
-        : 'The queue drops or dead-letters a message that passes the limit.';
-    note(`Warning: each call counts against the delivery limit of queue "${args.queue}", which is ${found.limit}.`);
-    note(`  ${effect}`);
-    note(`  To look without counting: ${commandToType('peek', [args.queue, '1'], { vhost: flags.vhost })}`);
-  }
 }
 
-/** The header is absent on the first delivery. */
-const earlierDeliveries = ({ properties }: Message): number =>
-  Number(asRecord(asRecord(properties).headers)['x-delivery-count'] ?? 0);
+/** Cuts a payload as the broker does. */
+function truncated(message: Message, bytes: number | undefined): Message {
+  if (bytes === undefined) return message;
+  const body = bodyOf(message).subarray(0, bytes);
+  const isText = isUtf8(body);
+  return {
+    ...message,
+    payload: body.toString(isText ? 'utf8' : 'base64'),
+    payload_encoding: isText ? 'string' : 'base64',
+  };
+}
 
 const columns = [
   ...['routing_key', 'exchange', 'message_count', 'payload', 'payload_bytes', 'payload_encoding'],

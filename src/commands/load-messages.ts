@@ -36,7 +36,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     'routing-key': option('replaces the routing key of every message'),
     'from-line': parsedOption('skip the lines before this one, to continue after a failure', parsePositiveInteger),
     'allow-inexact': flag('also load lines that have the key "inexact", with the properties that they show'),
-    'allow-message-loss': flag('with --to: go on when the queue is full and drops its oldest messages'),
+    'allow-message-loss': flag('go on when a queue is full and drops its oldest messages'),
     'allow-overflow': flag('alias of --allow-message-loss'),
     'amqp-url': amqpUrl,
   };

@@ -3,13 +3,18 @@ import { parseObjectArgument } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { publish } from '../api/messages.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
+import { emptyIfNotFound } from '../api/refusals.js';
+import { asRecord } from '../api/shapes.js';
 import { mapMissingObject } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { jsonOption } from '../cli/flags/topology.js';
 import { isServerError } from '../cluster/fallback.js';
 import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
+import { publishLosses } from '../queues/rules/overflow.js';
 
 /** Reads the payload from the command line, a file or stdin. Throws DataError as soon as it is too large. */
 async function readPayload(
@@ -93,6 +98,7 @@ const stringProperties: ReadonlySet<string> = new Set([
 export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Publishes a message; fails if it is not routed to any queue';
+  static override description = 'The command refuses a message that would make a full queue drop its oldest one.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
   static override flags = {
@@ -103,6 +109,7 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     file: rabbitctlOnly(option('file with the message body, sent byte for byte')),
     properties: rabbitctlOnly(jsonOption('properties, as JSON: content_type, delivery_mode, expiration …')),
     headers: rabbitctlOnly(jsonOption('headers, as JSON')),
+    ...allowMessageLoss,
   };
   static override examples = [
     "rabbitctl publish_message --routing-key orders --payload 'hello' -p shop",
@@ -119,22 +126,42 @@ export default class PublishMessage extends BaseCommand<typeof PublishMessage> {
     return `Publishing to exchange "${this.flags.exchange ?? ''}" in vhost "${this.flags.vhost}" ...`;
   }
 
-  async run(): Promise<Result> {
-    const { cluster, flags, stdin } = this.context;
-    const { vhost, 'routing-key': routing_key = '' } = flags;
-    const exchange = flags.exchange === 'amq.default' ? '' : (flags.exchange ?? '');
+  override sideEffects(): Promise<readonly Loss[]> {
+    const { cluster, flags } = this;
+    const { exchange, routing_key: routingKey, properties } = this.#envelope();
+    const message = { exchange, routingKey, headers: asRecord(properties.headers) };
+    const size = async () => (await this.#readPayload()).length;
+    return emptyIfNotFound(cluster.api, publishLosses(cluster, flags.vhost, message, size));
+  }
+
+  #payload: Promise<Uint8Array> | undefined;
+
+  #readPayload(): Promise<Uint8Array> {
+    this.#payload ??= readPayload(this.flags, this.context.stdin, this.cluster.api);
+    return this.#payload;
+  }
+
+  #envelope() {
+    const { flags } = this;
     const properties = flags.properties === undefined ? {} : parseObjectArgument(flags.properties, 'properties');
     const headers = flags.headers === undefined ? undefined : parseObjectArgument(flags.headers, 'headers');
     checkProperties(properties);
-    const sent = publish(cluster.api, vhost, {
-      exchange,
-      routing_key,
-      payload: await readPayload(flags, stdin, cluster.api),
+    return {
+      exchange: flags.exchange === 'amq.default' ? '' : (flags.exchange ?? ''),
+      routing_key: flags['routing-key'] ?? '',
       properties:
         headers === undefined
           ? properties
-          : { ...properties, headers: { ...(properties.headers as object | undefined), ...headers } },
-    });
+          : { ...properties, headers: { ...asRecord(properties.headers), ...headers } },
+    };
+  }
+
+  async run(): Promise<Result> {
+    const { cluster, flags } = this;
+    const { vhost } = flags;
+    const envelope = this.#envelope();
+    const { exchange, routing_key } = envelope;
+    const sent = publish(cluster.api, vhost, { ...envelope, payload: await this.#readPayload() });
     const routed = await mapMissingObject(
       cluster.api,
       vhost,

@@ -174,6 +174,43 @@ it('does not take the zeros of a quorum queue without a leader for its count', a
   await expect(count([], { state: 'minority' })).rejects.toThrow('does not report its messages');
 });
 
+const routesTo = (...queues: readonly { readonly name: string }[]) => ({
+  'GET exchanges/%2F/e': {},
+  'GET exchanges/%2F': [{ name: 'e', type: 'direct' }],
+  'GET bindings/%2F': queues.map(({ name }) => ({
+    source: 'e',
+    routing_key: name,
+    destination: name,
+    destination_type: 'queue',
+  })),
+  'GET queues/%2F': queues,
+  'GET policies/%2F': [],
+  'GET operator-policies/%2F': [],
+});
+
+it.each([
+  [{}, { loaded: 4, next_line: 5 }],
+  [{ 'allow-message-loss': true }, undefined],
+])('load-messages --exchange with %j stops before a bound queue drops a message', async (flags, details) => {
+  let ready = 1;
+  fakeSession({
+    count: async () => ({ ready, consumers: 0 }),
+    publish: async ({ routingKey }) => {
+      if (routingKey === 'short') ready++;
+      return 'confirmed';
+    },
+  });
+  const keys = ['short', 'long', 'long', 'short', 'short'];
+  writeFileSync(file, keys.map((key) => JSON.stringify({ version: 1, routing_key: key, payload: '' })).join('\n'));
+  const queues = [
+    { name: 'short', type: 'classic', arguments: { 'x-max-length': 3 } },
+    { name: 'long', type: 'classic' },
+  ];
+  const answers = { ...administrator, ...routesTo(...queues) };
+  const { error } = await runCommand(loadMessages, { args: { file }, flags: { exchange: 'e', ...flags }, answers });
+  expect(error?.details).toEqual(details);
+});
+
 it('load-messages names the first refused line, even if its answer comes after a later error', async () => {
   const publish = ({ body }: Message) =>
     new Promise<PublishOutcome>((resolve) =>
@@ -182,7 +219,7 @@ it('load-messages names the first refused line, even if its answer comes after a
   fakeSession({ publish });
   const [a, b, c] = ['a', 'b', 'c'].map((payload) => JSON.stringify({ version: 1, payload }));
   writeFileSync(file, `${a}\r\n\r\n${b}\n${c}\nbroken`);
-  const answers = { ...administrator, 'GET exchanges/%2F/e': {} };
+  const answers = { ...administrator, ...routesTo() };
   const { error } = await runCommand(loadMessages, { args: { file }, flags: { exchange: 'e' }, answers });
   expect(error).toMatchObject({
     message: `line 3 of ${file}: the broker refused the message`,

@@ -107,16 +107,16 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
       expect(type === 'classic' ? left : left.toSorted((one, other) => one - other)).toEqual(rest);
     });
 
-    test('a dump that counts against a delivery limit asks first', async () => {
+    test('a dump that counts against a delivery limit keeps a message on its last delivery', async () => {
       await scene.declare('limited', 'quorum', { 'x-delivery-limit': 1 });
       await scene.fill('limited', 2);
       if (since('4.3.0')) {
         for (const _ of upTo(3)) await done('dump-messages limited');
         return scene.awaitCount('limited', 2);
       }
-      await refused(64, /delivery limit of queue "limited", which is 1/, 'dump-messages limited');
-      expect((await done('dump-messages limited --yes')).stderr).not.toContain('Warning');
-      const last = await done('dump-messages limited --yes');
+      expect((await done('dump-messages limited')).stderr).not.toContain('Warning');
+      await refused(69, /2 messages that have reached the delivery limit of 1/, 'dump-messages limited --yes');
+      const last = await done('dump-messages limited --allow-message-loss');
       expect(last.stderr).toContain('took 2 messages past the delivery limit');
       expect(last.stdout).not.toContain('x-delivery-count');
       await scene.awaitCount('limited', 0);

@@ -5,7 +5,7 @@ import { rabbitVersionAt } from '../lab/management.js';
 import { until } from '../lab/until.js';
 import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';
-import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
+import { pluginBench, publishKey } from './plugin-bench.js';
 
 withLab('trixie', 'commands that could lose messages or show secrets', (lab) => {
   const bench = pluginBench(lab, () => ['rabbitmq_shovel'], ['safe']);
@@ -13,7 +13,6 @@ withLab('trixie', 'commands that could lose messages or show secrets', (lab) => 
   let withoutHttp: Operator;
   const since = (first: string) => compareVersions(version, first) >= 0;
   const run = (line: string, operator = bench.operator) => operator.run('-p', 'safe', ...line.split(' '));
-  const typeAdvice = (stderr: string) => bench.operator.shell(`"$@" ${/: rabbitctl (.*)/.exec(stderr)?.[1]}`);
   const declare = async (name: string, type: string, messages: number, more = {}) => {
     await bench.ask('PUT', `queues/safe/${name}`, { durable: true, arguments: { 'x-queue-type': type, ...more } });
     for (let sent = 0; sent < messages; sent++) await publishKey(bench, 'safe/amq.default', name);
@@ -24,24 +23,6 @@ withLab('trixie', 'commands that could lose messages or show secrets', (lab) => 
     withoutHttp = new Operator(lab(), { hosts: [bench.host], api: { url: 'http://{host}:1' } });
   });
   afterAll(() => withoutHttp.leave());
-
-  test.each(['ack_requeue_true', 'reject_requeue_true'])(
-    'get_messages with %s warns if the look counts',
-    async (mode) => {
-      await bench.ask('PUT', `policies/safe/${mode}`, { pattern: `^${mode}`, definition: { 'delivery-limit': 1 } });
-      await declare(mode, 'quorum', 2);
-      const look = async () => (await run(`get_messages ${mode} --count 2 --ack-mode ${mode}`)).stderr;
-      if (since('4.3.0') && mode === 'ack_requeue_true') {
-        expect([await look(), await look()]).toEqual(['', '']);
-        return expect(await takeAll(bench, `safe/${mode}`)).toHaveLength(2);
-      }
-      const first = await look();
-      expect(first).toMatch(/which is 1\.\n.*a message that passes/);
-      if (since('3.10.0')) expect(await typeAdvice(first)).toMatchObject({ code: 0 });
-      expect(await look()).toContain('2 messages passed the limit');
-      expect(await takeAll(bench, `safe/${mode}`)).toEqual([]);
-    },
-  );
 
   test.each([
     ['| true', 0, 'at least 3'],

@@ -64,9 +64,28 @@ describe('the plan', () => {
     const { verdicts } = await planned((scene) => {
       [scene.version, scene.dead.type, scene.orders.node] = [version, 'quorum', 'rabbit@mq1'];
       scene.answers.nodes = [...(scene.answers.nodes as object[]), { name: 'rabbit@mq2', running: false }];
-      Object.assign(scene.cluster, { answering: async () => ({ name: 'rabbit@mq1' }) });
     }, 100);
     expect(verdicts.filter(({ message }) => message.includes('on the node of queue orders'))).toHaveLength(warnings);
+  });
+
+  it.each([
+    [0, []],
+    [2, ['blocker']],
+    [undefined, ['warning']],
+  ])('judges a source with %s messages on their last delivery', async (spent, levels) => {
+    const { verdicts } = await planned(
+      (scene) => Object.assign(scene, { spent }) && Object.assign(scene.dead, { type: 'quorum' }),
+      100,
+    );
+    const found = verdicts.filter(({ message }) => message.includes('each batch also counts'));
+    expect(found.map(({ level }) => level)).toEqual(levels);
+  });
+
+  it('blocks while AMQP 1.0 clients are connected', async () => {
+    const { verdicts } = await planned(({ answers }) =>
+      Object.assign(answers, { connections: [{ vhost: 'shop', protocol: 'AMQP 1-0' }] }),
+    );
+    expect(verdicts.filter(({ check }) => check === 'protocols')).toMatchObject([{ level: 'blocker' }]);
   });
 
   it('blocks without permissions, without the plugin, and a classic target in a cluster before 3.12', async () => {

@@ -48,10 +48,21 @@ export class MoveScene {
     return [...this.stored.keys()].filter((path) => /^(parameters|exchanges)\//.test(path));
   }
 
+  /** How many messages of `dead` are on their last delivery. Undefined makes the node tool fail. */
+  spent: number | undefined;
+
   readonly cluster = {
     name: 'lab',
     version: async () => ({ rabbitmq: this.version }),
     members: async () => [],
+    answering: async () => ({
+      name: 'rabbit@mq1',
+      tool: async () => ({
+        code: this.spent === undefined ? 69 : 0,
+        stdout: `queue ${btoa('shop\0dead')} ${this.spent}\nqueues_asked\n`,
+        stderr: '',
+      }),
+    }),
     api: {
       request: async (method: string, path: string, options?: RequestOptions) => this.#answer(method, path, options),
       items: (path: string) => this.#items(path),

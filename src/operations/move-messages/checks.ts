@@ -7,6 +7,7 @@ import { isFound, mapMissingRoute } from '../../api/refusals.js';
 import { getUser, whoAmI } from '../../api/users.js';
 import { systemClock } from '../../async/clock.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
+import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
@@ -15,6 +16,7 @@ import { visiblePermissions } from '../../queues/rules/entrance.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn, hasLimit } from '../../queues/rules/room.js';
 import { findWithheld, withheldText } from '../../queues/withheld-messages.js';
+import { checkAmqp10Clients } from '../../runs/steps/moved-messages.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { nearest } from '../../text/nearest.js';
 import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
@@ -71,6 +73,17 @@ export async function checkWithheld(
     problem: `only ready messages move, so queue ${source.name} keeps ${withheldText(withheld)}`,
     advice: 'Repeat the move when they are ready.',
   }));
+}
+
+/** Not every AMQP 1.0 message can be recognised, so the clients count. */
+export async function checkProtocols(
+  cluster: Cluster,
+  options: RunOptions,
+  vhost: string,
+): Promise<readonly RunFinding[]> {
+  const advice = 'To keep these properties, move the messages with a shovel whose ends both use the protocol amqp10.';
+  const found = await checkAmqp10Clients(cluster, vhost);
+  return found.map((one) => (one.unchecked ? one : riskOfLoss(options, one.problem, advice)));
 }
 
 /** Warns if a target can delete messages after they have arrived. */

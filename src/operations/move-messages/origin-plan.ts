@@ -3,18 +3,16 @@ import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { counted } from '../../format/prose.js';
-import { exactPatterns } from '../../queues/quorum/policies.js';
-import { highDeliveryLimit } from '../../queues/quorum/settings.js';
-import { isLowLimit } from '../../queues/rules/delivery-limit.js';
+import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { hasSingleConsumer } from '../../queues/single-consumer.js';
-import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
-import { commandToType } from '../../text/advice.js';
+import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import {
   blocker,
   checkLifetime,
   checkMirrors,
+  checkProtocols,
   checkQueue,
   checkRoom,
   checkWithheld,
@@ -126,7 +124,7 @@ async function checkConverted(
   options: RunOptions,
   converted: number,
 ): Promise<readonly RunFinding[]> {
-  if (converted === 0) return checkAmqp10Clients(cluster, moveOptionsOf(options).vhost);
+  if (converted === 0) return checkProtocols(cluster, options, moveOptionsOf(options).vhost);
   return [riskOfLoss(options, `${counted(converted, 'message')} came over AMQP 1.0, and would lose ${amqp10Losses}`)];
 }
 
@@ -155,18 +153,6 @@ function checkDeliveryLimit(options: RunOptions, source: QueueFacts, version: st
   const { name, deliveryLimit: limit } = source;
   if (!isLowLimit(limit) || (!hasFeature(version, 'requeue_counts_as_delivery') && limit >= 3)) return [];
   const problem = `queue ${name} has a delivery limit of ${limit}. Each plan and each run can add a delivery to its messages, and the queue drops or dead-letters those that pass the limit`;
-  return [riskOfLoss(options, problem, liftAdvice(moveOptionsOf(options).vhost, source, version))];
-}
-
-function liftAdvice(vhost: string, { name, definition, deliveryLimit }: QueueFacts, version: string): string {
-  const { policy } = definition;
-  const hasDefault = hasFeature(version, 'default_delivery_limit');
-  if (definition.arguments?.['x-delivery-limit'] !== undefined)
-    return 'Move its messages to a queue without a limit first, with --to.';
-  if (policy && !hasDefault) return `Remove delivery-limit from policy ${policy}, or from its operator policy.`;
-  if (policy)
-    return `Unless an operator policy sets it, raise the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: `delivery-limit=${highDeliveryLimit}` })}`;
-  if (!hasDefault || deliveryLimit !== 20) return 'Remove delivery-limit from its operator policy.';
-  const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);
-  return `Raise the limit: ${commandToType('set_policy', [`${name}-delivery-limit`, pattern, `{"delivery-limit":${highDeliveryLimit}}`], { vhost, 'apply-to': 'queues' })}`;
+  const advice = raiseLimitAdvice(moveOptionsOf(options).vhost, source, version);
+  return [riskOfLoss(options, problem, advice ?? 'Move its messages to a queue without a limit first, with --to.')];
 }

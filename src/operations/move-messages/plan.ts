@@ -9,12 +9,13 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { NotPermitted } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { isLowLimit } from '../../queues/rules/delivery-limit.js';
+import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.js';
+import { countLastDeliveries } from '../../queues/rules/last-delivery.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn } from '../../queues/rules/room.js';
 import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
-import { amqp10Lines, checkAmqp10Clients, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
+import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
 import { allowedBy } from '../../runs/vhosts/findings.js';
@@ -29,6 +30,7 @@ import {
   checkLifetime,
   checkMirrors,
   checkPermissions,
+  checkProtocols,
   checkQueue,
   checkRoom,
   checkWithheld,
@@ -119,7 +121,11 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
       ...toVerdicts('expiry', [...checkLifetime(target), ...checkCycle(options, target, rabbitmq)], ''),
       ...toVerdicts('mirrors', messages > 0 ? checkMirrors(options, source, target) : [], ''),
       ...toVerdicts('room', checkRoom(options, target, { messages, bytes }), `queue ${to} has room`),
-      ...toVerdicts('delivery-limit', messages > 0 ? checkDeliveryLimit(options, source, messages) : [], ''),
+      ...toVerdicts(
+        'delivery-limit',
+        messages > 0 ? await checkDeliveryLimit(cluster, options, source, messages) : [],
+        '',
+      ),
       ...toVerdicts('delivery-limit', isExposed ? await checkShovelNode(cluster, vhost, source, target) : [], ''),
       ...toVerdicts('plugins', await checkPlugin(cluster, nodes), 'rabbitmq_shovel is enabled'),
       ...toVerdicts('permissions', await checkShovelUser(cluster, rabbitmq), ''),
@@ -127,7 +133,7 @@ async function planShovels(cluster: Cluster, options: RunOptions, to: string): P
         allowedBy(options.overrides),
       ),
       ...toVerdicts('retries', messages > 0 ? await checkRetries(cluster.api, vhost, [to]) : [], ''),
-      ...toVerdicts('protocols', messages > 0 ? await checkAmqp10Clients(cluster, vhost) : [], ''),
+      ...toVerdicts('protocols', messages > 0 ? await checkProtocols(cluster, options, vhost) : [], ''),
     ],
   };
 }
@@ -239,14 +245,27 @@ async function checkShovelNode(
 }
 
 /** A shovel fetches beyond its count, and returns those messages when it ends. A refused batch returns twice more. */
-function checkDeliveryLimit(options: RunOptions, source: QueueFacts, messages: number): readonly RunFinding[] {
-  const { name, deliveryLimit: limit, counts } = source;
+async function checkDeliveryLimit(
+  cluster: Cluster,
+  options: RunOptions,
+  source: QueueFacts,
+  messages: number,
+): Promise<readonly RunFinding[]> {
+  const { name, deliveryLimit: limit, counts, definition } = source;
   if (!isLowLimit(limit)) return [];
   const problem = `queue ${name} has a delivery limit of ${limit}, and each batch also counts as one delivery for as many of the messages that follow it`;
   if (limit < 3)
     return [riskOfLoss(options, problem, 'The queue could drop those messages. Raise its delivery-limit first.')];
-  const risk = `${problem}. The queue drops or dead-letters a message that passes the limit`;
-  return messages < (counts?.ready ?? 0) || messages > prefetchFor(undefined)
-    ? [{ level: 'warning', problem: risk }]
-    : [];
+  if (messages >= (counts?.ready ?? 0) && messages <= prefetchFor(undefined)) return [];
+  const { vhost } = moveOptionsOf(options);
+  const { rabbitmq } = await cluster.version();
+  const countsNacks = hasFeature(rabbitmq, 'requeue_counts_as_delivery');
+  const count = messages + prefetchFor(undefined);
+  const spent = await countLastDeliveries(cluster, { vhost, queue: name, count, limit, definition, countsNacks });
+  if (spent === undefined)
+    return [
+      { level: 'warning', problem: `${problem}. The queue drops or dead-letters a message that passes the limit` },
+    ];
+  const loss = `${problem}. The queue could drop or dead-letter ${counted(spent, 'message')} on the last delivery`;
+  return spent === 0 ? [] : [riskOfLoss(options, loss, raiseLimitAdvice(vhost, source, rabbitmq))];
 }

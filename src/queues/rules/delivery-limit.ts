@@ -1,10 +1,12 @@
 import { type ManagementApi, path } from '../../api/management-api.js';
 import type { Queue } from '../../api/queues.js';
+import { isFound } from '../../api/refusals.js';
 import { expectObject } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { CliError, Interrupted } from '../../errors.js';
+import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { typeOfQueue } from '../quorum/convert.js';
+import { exactPatterns } from '../quorum/policies.js';
 import { highDeliveryLimit, type Settings } from '../quorum/settings.js';
 import { policyDefinitionOf, readVhostPolicies } from './policy.js';
 
@@ -12,29 +14,30 @@ export interface DeliveryLimit {
   readonly limit: number;
   /** Since 4.3, a reject or a lost connection counts against the limit, and a nack does not. */
   readonly countsNacks: boolean;
+  readonly definition: Queue;
 }
 
 /**
- * Returns a queue's delivery limit, or undefined if it has none. Reads the policies, because the statistics lag or are
- * off. Returns the error of a failed lookup: the limit serves warnings, which must not stop a command.
+ * Returns a queue's delivery limit, or undefined if it has none that `isLowLimit` or does not exist. Reads the policies,
+ * because the statistics lag or are off. Throws API errors.
  */
 export async function findDeliveryLimit(
   cluster: Pick<Cluster, 'api' | 'version'>,
   vhost: string,
   name: string,
-): Promise<DeliveryLimit | CliError | undefined> {
+): Promise<DeliveryLimit | undefined> {
   const { api } = cluster;
-  try {
-    const queue = await getDefinition(api, vhost, name);
-    if (typeOfQueue(queue) !== 'quorum') return undefined;
-    const { rabbitmq } = await cluster.version();
-    const policy = policyDefinitionOf({ ...queue, name }, await readVhostPolicies(api, vhost), rabbitmq);
-    const limit = deliveryLimitOf(queue, policy, rabbitmq);
-    return limit === undefined ? undefined : { limit, countsNacks: hasFeature(rabbitmq, 'requeue_counts_as_delivery') };
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    return error;
-  }
+  const request = getDefinition(api, vhost, name);
+  if (!(await isFound(request)) || typeOfQueue(await request) !== 'quorum') return undefined;
+  const [definition, { rabbitmq }, policies] = await Promise.all([
+    request,
+    cluster.version(),
+    readVhostPolicies(api, vhost),
+  ]);
+  const limit = deliveryLimitOf(definition, policyDefinitionOf({ ...definition, name }, policies, rabbitmq), rabbitmq);
+  return isLowLimit(limit)
+    ? { limit, definition, countsNacks: hasFeature(rabbitmq, 'requeue_counts_as_delivery') }
+    : undefined;
 }
 
 /** False for a limit that only a loop of requeues can reach, and no operator's commands. */
@@ -53,4 +56,25 @@ export function deliveryLimitOf(queue: Queue, policy: Settings, version: string)
   if (given.length === 0) return hasDefault ? 20 : undefined;
   const limits = given.map(Number).filter((limit) => limit >= 0 || !hasDefault);
   return limits.length === 0 ? undefined : Math.min(...limits);
+}
+
+/** Undefined if an argument sets the limit, because no policy can raise that. */
+export function raiseLimitAdvice(
+  vhost: string,
+  {
+    name,
+    definition,
+    deliveryLimit,
+  }: { readonly name: string; readonly definition: Queue; readonly deliveryLimit: number | undefined },
+  version: string,
+): string | undefined {
+  const { policy } = definition;
+  const hasDefault = hasFeature(version, 'default_delivery_limit');
+  if (definition.arguments?.['x-delivery-limit'] !== undefined) return undefined;
+  if (policy && !hasDefault) return `Remove delivery-limit from policy ${policy}, or from its operator policy.`;
+  if (policy)
+    return `Unless an operator policy sets it, raise the limit for all queues of policy ${policy}: ${commandToType('update_policy', [policy], { vhost, set: `delivery-limit=${highDeliveryLimit}` })}`;
+  if (!hasDefault || deliveryLimit !== 20) return 'Remove delivery-limit from its operator policy.';
+  const [pattern = ''] = exactPatterns([name]).map((exact) => exact.pattern);
+  return `Raise the limit: ${commandToType('set_policy', [`${name}-delivery-limit`, pattern, `{"delivery-limit":${highDeliveryLimit}}`], { vhost, 'apply-to': 'queues' })}`;
 }

@@ -1,15 +1,76 @@
 // Whether messages that rabbitctl sends would push older ones out of a queue.
 
+import { listQueues } from '../../api/queues.js';
+import { emptyIfNotFound } from '../../api/refusals.js';
 import { systemClock } from '../../async/clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { Loss } from '../loss.js';
 import { countMessages, quorumCountLagMs } from '../message-counts.js';
-import { type QueueFacts, readReadySample } from './queue-facts.js';
+import { getDefinition } from './delivery-limit.js';
+import { policyDefinitionOf, readVhostPolicies } from './policy.js';
+import { factsOf, type QueueFacts, readQueueFacts, readReadySample } from './queue-facts.js';
 import { bytesIn, hasLimit, type LengthLimits, roomIn } from './room.js';
+import { queuesReachedBy, readRoutes } from './routes.js';
 
 /** True if the queue, once it is full, confirms a message and drops its oldest one. An exclusive queue keeps no backlog. */
 export const dropsOldest = (queue: LengthLimits & Pick<QueueFacts, 'definition'>): boolean =>
   hasLimit(queue) && queue.overflow === 'drop-head' && !queue.definition.exclusive;
+
+/**
+ * Returns those of the named queues, or of all, for which `dropsOldest` holds. It asks no queue for its counts, so a busy
+ * one cannot delay it. Throws API errors.
+ */
+export async function findDroppingQueues(
+  cluster: Pick<Cluster, 'api' | 'version'>,
+  vhost: string,
+  names?: readonly string[],
+): Promise<readonly QueueFacts[]> {
+  const { api } = cluster;
+  const [only, ...others] = names ?? [];
+  if (names !== undefined && only === undefined) return [];
+  const [queues, policies, { rabbitmq }] = await Promise.all([
+    only !== undefined && others.length === 0
+      ? emptyIfNotFound(
+          api,
+          getDefinition(api, vhost, only).then((queue) => [queue]),
+        )
+      : listQueues(api, vhost, ['type', 'arguments', 'exclusive', 'policy']),
+    readVhostPolicies(api, vhost),
+    cluster.version(),
+  ]);
+  const wanted = names && new Set(names);
+  return queues
+    .filter(({ name = '' }) => wanted?.has(name) ?? true)
+    .map((queue) => factsOf(queue, policyDefinitionOf(queue, policies, rabbitmq), rabbitmq))
+    .filter(dropsOldest);
+}
+
+/** Returns the queues that one message would make drop an older one. `size` is called only if it matters. Throws API errors. */
+export async function publishLosses(
+  cluster: Cluster,
+  vhost: string,
+  {
+    exchange,
+    routingKey,
+    headers,
+  }: { exchange: string; routingKey: string; headers: Readonly<Record<string, unknown>> },
+  size: () => Promise<number>,
+): Promise<readonly Loss[]> {
+  const routes = exchange === '' ? new Map() : await readRoutes(cluster.api, vhost);
+  const reached = queuesReachedBy(routes, exchange, routingKey, headers).filter((name) => name !== '');
+  const names = (await findDroppingQueues(cluster, vhost, reached)).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const queues = [...(await readQueueFacts(cluster, vhost, names)).values()];
+  const bytes = queues.some(({ maxBytes }) => Number.isFinite(maxBytes)) ? (await size()) || 1 : 1;
+  const nearlyFull = queues.filter((queue) => excessIn(queue, ampleRoom, bytes) !== 0);
+  return (await recount(cluster, vhost, nearlyFull, { acceptsLag: true })).flatMap((queue) => {
+    const excess = excessIn(queue, 1, bytes);
+    return excess === 0 ? [] : [overflowLoss(vhost, queue, excess)];
+  });
+}
+
+/** With room for this many messages some seconds ago, a queue is not counted again. */
+const ampleRoom = 10_000;
 
 export const roomAdvice = 'Let consumers shorten the full queue, or raise its limit.';
 

@@ -69,6 +69,31 @@ export function reachedQueues(
   return [...queues];
 }
 
+/** Like `reachedQueues`, for one message. Its headers can name more routing keys. */
+export function queuesReachedBy(
+  routes: Routes,
+  exchange: string,
+  routingKey: string,
+  headers: Headers = {},
+): readonly string[] {
+  const keys = [
+    routingKey,
+    ...[headers.CC, headers.BCC].flatMap((more) => (Array.isArray(more) ? more.map(String) : [])),
+  ];
+  const matches: typeof canMatch = (type, binding, key) =>
+    type === 'headers' ? matchesHeaders(binding.arguments ?? {}, headers) : canMatch(type, binding, key);
+  return [...new Set(keys.flatMap((key) => reachedQueues(routes, { exchange, routingKey: key }, matches)))];
+}
+
+type Headers = Readonly<Record<string, unknown>>;
+
+function matchesHeaders({ 'x-match': mode = 'all', ...wanted }: Headers, headers: Headers): boolean {
+  const keys = Object.keys(wanted).filter((key) => String(mode).endsWith('-with-x') || !key.startsWith('x-'));
+  // HTTP shows a void value, which matches any other, as "undefined".
+  const matches = (key: string) => key in headers && ['undefined', String(headers[key])].includes(String(wanted[key]));
+  return String(mode).startsWith('any') ? keys.some(matches) : keys.every(matches);
+}
+
 function canMatch(type: string, { routing_key: pattern = '' }: Binding, key: string | undefined): boolean {
   if (key === undefined) return true;
   if (type === 'direct') return pattern === key;

@@ -91,7 +91,8 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
       /AMQP 1-0/.test(JSON.stringify(await scene.ask('GET', 'connections'))),
     );
     const dump = 'dump-messages modern --remove --file @modern';
-    expect(await ends(65, dump)).toMatch(/clients have 1 connection.*message 1 .*lacks subject.*No message was/s);
+    expect(await ends(69, `${dump} --yes`)).toMatch(/clients have 1 connection.*Nothing was changed/s);
+    expect(await ends(65, `${dump} --allow-message-loss`)).toMatch(/message 1 .*lacks subject.*No message was/s);
     expect(JSON.parse((await scene.run(`${dump} --allow-inexact -o json`)).stdout)).toMatchObject({
       removed: 2,
       inexact: 2,
