@@ -1,12 +1,18 @@
 import { NodeToolCommand } from '../cli/base-command.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 
 export default class Drain extends NodeToolCommand<typeof Drain> {
   static override readonly section = 'upgrade';
   static override summary = 'Puts the node in maintenance mode: closes listeners and connections, moves leaders away';
   static override description =
-    "The node's clients are disconnected, and its queue leaders move to other nodes. `revive` ends the maintenance. `drain-node plan NODE` checks first that the cluster can spare the node.";
+    "The node's clients are disconnected, and its queue leaders move to other nodes. The command refuses if that would delete an auto-delete queue with waiting messages. `revive` ends the maintenance. `drain-node plan NODE` checks first that the cluster can spare the node.";
   static override readonly tool = 'rabbitmq-upgrade';
   static override hasData = false;
   static override readonly target = 'node';
+  static override flags = allowMessageLoss;
   static override examples = ['rabbitctl -n rabbit@mq1 drain'];
+
+  override async sideEffects() {
+    return (await import('../cli/support/stop-side-effects.js')).stopSideEffects(this.context, 'drain');
+  }
 }

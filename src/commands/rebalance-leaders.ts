@@ -1,6 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { argument, oneOf, option, optional, rabbitctlOnly, seconds, withAction } from '../cli/flags/input.js';
+import { argument, flag, oneOf, option, optional, rabbitctlOnly, seconds, withAction } from '../cli/flags/input.js';
 import { httpTo } from '../cli/support/access.js';
+import { overrides } from '../cluster/runs/run-options.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -9,7 +10,7 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
   static override summary =
     'Rebalances queue and stream leaders: shows the plan, asks for confirmation, and reports what moved';
   static override description =
-    'Clients stay connected, but each queue whose leader moves pauses for a moment, and can drop dead letters that are on their way. The leaders are not moved back afterwards. `plan` predicts the moves and changes nothing.';
+    'Clients stay connected, but each queue whose leader moves pauses for a moment. The command refuses while dead letters flow that this could drop. The leaders are not moved back afterwards. `plan` predicts the moves and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -38,6 +39,7 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
     'vhost-pattern': rabbitctlOnly(option('only in virtual hosts that match this regular expression')),
     'queue-pattern': rabbitctlOnly(option('only queues that match')),
     wait: rabbitctlOnly(seconds('seconds to wait for the leaders to settle', 600)),
+    'allow-dead-letter-loss': rabbitctlOnly(flag(overrides['dead-letter-loss'])),
   };
   static override readonly formatter = 'table';
   static override examples = [

@@ -1,15 +1,15 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
-import { customCommandFlags, keepConnections } from '../cli/flags/operations.js';
+import { customCommandFlags, keepConnections, overrideFlags } from '../cli/flags/operations.js';
 import { ownerSshTo, runDetection } from '../cli/support/access.js';
-import { overrides } from '../cluster/runs/run-options.js';
+import { allowing, stopOverrides } from '../cluster/runs/run-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
   static override description =
-    'The node is not drained first: its clients are disconnected at once, and its classic queues lose their transient messages. The command refuses if queues would become unavailable. `start-node` starts the broker again. To look first, use `drain-node plan NODE`.';
+    'The node is not drained first: its clients are disconnected at once. The command refuses if queues would become unavailable, if messages would be lost, or if the node would not boot again. `start-node` starts the broker again. To look first, use `drain-node plan NODE`.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
@@ -21,7 +21,7 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override flags = {
     wait: rabbitctlOnly(seconds('seconds to wait for the node to stop', 600)),
     'allow-unavailable-queues': rabbitctlOnly(flag('continue even if queues become unavailable without this node')),
-    'allow-federation-loss': rabbitctlOnly(flag(overrides['federation-loss'])),
+    ...overrideFlags({ overrides: { ...stopOverrides, ...allowing('deprecated-features', 'boot-definitions') } }),
     'keep-connections': keepConnections,
     'stop-command': customCommandFlags['stop-command'],
     'commands-on': customCommandFlags['commands-on'],

@@ -90,7 +90,12 @@ function cookieDoubts(own: string | undefined, others: readonly InspectedNode[])
 
 function restartLines(node: string, alike: readonly string[], isEveryNode: boolean): readonly string[] {
   const all = [node, ...alike];
-  if (all.some(containerOfNode)) return [`To use the new cookie, restart these together: ${all.join(', ')}.`];
+  if (isEveryNode && all.some(containerOfNode))
+    return [`To use the new cookie, restart these together: ${all.join(', ')}.`];
+  if (containerOfNode(node)?.engine.scheduler)
+    return [
+      `To use the new cookie, restart these one at a time: ${all.join(', ')}. First check that the queues keep their majority: ${commandToType('restart-node', ['plan', node])}`,
+    ];
   if (alike.length === 0 || !isEveryNode)
     return [
       `To use the new cookie, restart the node${alike.length === 0 ? '' : `. It then cannot reach ${alike.join(', ')} until they restart too`}:`,

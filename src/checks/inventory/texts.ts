@@ -79,11 +79,12 @@ const texts: Readonly<Record<Kind, (group: Group, first: Seen) => Outcome>> = {
       : ['its replicas of these quorum queues', 'Their files may be damaged.'];
     const ifCrashed = lines(
       "If the node ran out of file descriptors (emfile in its log), they may only have crashed. Then try a restart first. It disconnects the node's clients:",
-      ...(containerOfNode(node) ? ['  Restart its container.'] : restart(node)),
+      ...restart(node),
     );
     const advice = lines(
       `${reason} Stop no other node.`,
-      !hasLostData && ifCrashed,
+      // stop-node checks the majorities first. Nothing does that for a pod.
+      !hasLostData && !containerOfNode(node)?.engine.scheduler && ifCrashed,
       `To rebuild them from the other replicas: ${repair(node)}`,
     );
     const more = { check: 'quorum', cause: 'dead-replicas', objects: queueSubjects(group) } as const;

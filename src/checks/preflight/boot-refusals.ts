@@ -14,6 +14,7 @@ import type { NamedNode } from '../facts/node-queries.js';
 import { joinNames, queueName, queueNames } from '../finding.js';
 import { bootSettingsOf, surveyBootDefinitions } from '../survey/boot-definitions.js';
 import { pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
+import { stopOf } from './backlog.js';
 import { answeringMembers, blocker, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 /** Blocks if the cluster's data would keep a node from booting with the settings on its disk. */
@@ -24,15 +25,13 @@ export const bootRefusals: Check = async (survey, options) => {
     files === undefined ? [] : [{ name, node: member.node, settings: settingsOf(files) }],
   );
   const found = await findBootRefusals(via.member.node.api, nodes, running, targetVersion(survey, options));
-  // Mnesia keeps transient queues only in memory, so they end when no node runs.
-  const endsQueues = !hasKhepri(survey) && (survey.members.length === 1 || options.kind === 'upgrade-all-at-once');
-  const isVoid = ({ objects }: RunFinding) => endsQueues && objects?.[0]?.name === 'transient_nonexcl_queues';
-  return toVerdicts(
-    'boot-refusals',
-    found.filter((one) => !isVoid(one)),
-    '',
-  );
+  const stopsAll = survey.members.length === 1 || stopOf(options.kind) === 'stop-all';
+  return toVerdicts('boot-refusals', stopsAll && !hasKhepri(survey) ? withoutTransientQueues(found) : found, '');
 };
+
+/** Mnesia keeps transient queues only in memory, so they end when no node runs. */
+export const withoutTransientQueues = (found: readonly RunFinding[]): readonly RunFinding[] =>
+  found.filter(({ objects }) => objects?.[0]?.name !== 'transient_nonexcl_queues');
 
 interface ConfiguredNode extends NamedNode {
   /** Those of its next boot. */

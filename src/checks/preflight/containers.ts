@@ -23,7 +23,8 @@ export function insteadOnPods(
       'With the Cluster Operator, change spec.image of the RabbitmqCluster instead',
     );
   }
-  if (kind === 'restart') return `To restart them: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
+  if (kind === 'restart')
+    return `To restart them, if the plan has no other blocker: ${commandOnEngine(pod, ['rollout', 'restart', set])}`;
   if (kind === 'stop-cluster' || kind === 'start-cluster')
     return `Change the number of replicas of ${set} instead\nWith the Cluster Operator, change spec.replicas of the RabbitmqCluster: 0 stops the cluster, and its earlier number starts it`;
   if (kind === 'backup') return 'Omit --cold, and take snapshots of the volumes';
@@ -31,7 +32,7 @@ export function insteadOnPods(
   if (action === 'start') return `See its state: ${commandOnEngine(pod, ['describe', 'pod', pod.name])}`;
   return action === 'stop'
     ? `To take the node out of service: ${commandToType('drain-node', [name])}`
-    : `To restart this one: ${commandOnEngine(pod, ['delete', 'pod', pod.name])}`;
+    : `To restart this one, if the plan has no other blocker: ${commandOnEngine(pod, ['delete', 'pod', pod.name])}`;
 }
 
 /** Says why a run does not use the container's engine, if its kind or an option is the reason. */

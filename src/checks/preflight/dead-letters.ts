@@ -1,47 +1,101 @@
+import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies } from '../../api/policies.js';
 import type { Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
+import type { Cluster } from '../../cluster/cluster.js';
 import { asUnknown } from '../../errors.js';
+import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
 import { reasonToStay } from '../../queues/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../queues/quorum/policies.js';
 import { atLeastOnce, atLeastOncePrice, isAtLeastOnce } from '../../queues/quorum/settings.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { isShortLived, queueSubjects } from '../finding.js';
 import { joinQueues } from '../queue-list.js';
-import { pendingMembers, type Survey, sourceVersion } from '../survey/survey.js';
-import { answeringMembers, type Check, toVerdicts } from './verdict.js';
+import { findDeadLetterFlows, mayLoseDeadLetters } from '../queues/dead-letter-flows.js';
+import { isUnreplicated } from '../survey/exposed-consumers.js';
+import { pendingMembers, sourceVersion } from '../survey/survey.js';
+import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
-/** Warns of queues that dead-letter without confirms. Even a drain leaves their target without a leader for a moment. */
-export const deadLetters: Check = async (survey, options) => {
-  const queues = (survey.queues ?? []).filter(mayLoseDeadLetters);
-  if (queues.length === 0 || survey.members.length === 1 || pendingMembers(survey, options).length === 0) return [];
-  const problem = `RabbitMQ drops a dead-lettered message while its target queue is down or elects a leader, so these queues can lose dead letters: ${joinQueues(queues)}`;
-  const commands = await remedies(survey, queues, options.migrateQueues === true);
-  const advice =
-    commands.length === 0
-      ? undefined
-      : lines(
-          `A quorum queue keeps them with at-least-once dead-lettering. ${atLeastOncePrice}`,
-          ...commands.slice(0, 5).map((command) => `  ${command}`),
-        );
-  return toVerdicts('dead-letters', [{ level: 'warning', problem, advice, objects: queueSubjects(queues) }], '');
-};
+interface Scope {
+  /** The nodes that stop, in place of the members that get a turn. */
+  readonly nodes?: readonly string[];
+  /** The queues that a migration converts before any node stops. Its own plan warns of them. */
+  readonly isConverted?: (queue: Queue) => boolean;
+}
 
-function mayLoseDeadLetters({ type, arguments: args, effective_policy_definition: keys }: Queue): boolean {
-  const policy = asRecord(keys);
-  return deadLetterRoute(args, policy).exchange !== undefined && !(type === 'quorum' && isAtLeastOnce(args, policy));
+/**
+ * Blocks while dead letters flow without confirms, and warns of the other queues that would send them so. Even a drain
+ * leaves their target without a leader for a moment.
+ */
+export const deadLettersOf =
+  ({ nodes, isConverted = () => false }: Scope = {}): Check =>
+  async (survey, options) => {
+    const { kind, conversion, partOf, migrateQueues = false } = options;
+    const turns = nodes ?? pendingMembers(survey, options).map(({ name }) => name);
+    const api = answeringMembers(survey.members)[0]?.member.node.api;
+    if (turns.length === 0 || api === undefined) return [];
+    const { queues = [] } = survey;
+    const becomesSafe = (queue: Queue) => isConverted(queue) && conversion?.deadLetterStrategy === 'at-least-once';
+    const sources = queues.filter((queue) => mayLoseDeadLetters(queue) && !becomesSafe(queue));
+    const disturbed = queues.filter(
+      (queue) => hasReplicaOn(queue, turns) && !(kind === 'drain-node' && isUnreplicated(queue)),
+    );
+    // The plan of the whole upgrade has decided for its parts, and --drain-queues ends every flow.
+    const flowing = new Set(partOf === undefined && !options.drainQueues ? await findDeadLetterFlows(api, sources, disturbed) : []);
+    const idle = survey.members.length > 1 ? sources.filter((one) => !flowing.has(one) && !isConverted(one)) : [];
+    const adviceFor = (these: readonly Queue[]) => remedyFor(api, sourceVersion(survey) ?? '', these, migrateQueues);
+    const found: RunFinding[] = flowing.size === 0 ? [] : [flowBlocker([...flowing], await adviceFor([...flowing]))];
+    if (idle.length > 0) {
+      const problem = `${risk}, so these queues can lose dead letters: ${joinQueues(idle)}`;
+      found.push({ level: 'warning', problem, advice: await adviceFor(idle), objects: queueSubjects(idle) });
+    }
+    return toVerdicts('dead-letters', found, '');
+  };
+
+export const deadLetters: Check = deadLettersOf();
+
+/** The blocker for a command without a survey, if dead letters flow that `isDisturbed` queues can lose. Throws API errors. */
+export async function findDeadLetterBlocker(
+  cluster: Pick<Cluster, 'api' | 'version'>,
+  isDisturbed: (queue: Queue) => boolean,
+): Promise<RunFinding | undefined> {
+  const { api } = cluster;
+  const queues = await listQueuesWithPolicies(api, columns);
+  const flowing = await findDeadLetterFlows(api, queues.filter(mayLoseDeadLetters), queues.filter(isDisturbed));
+  if (flowing.length === 0) return undefined;
+  return flowBlocker(flowing, await remedyFor(api, (await cluster.version()).rabbitmq, flowing, false));
+}
+
+const columns = ['type', 'node', 'members', 'slave_nodes', 'arguments', 'durable', 'auto_delete', 'exclusive'];
+
+export const hasReplicaOn = ({ node, members = [] }: Queue, nodes: readonly string[]): boolean =>
+  [node, ...members].some((name) => name !== undefined && nodes.includes(name));
+
+const risk = 'RabbitMQ drops a dead-lettered message while its target queue is down or elects a leader';
+
+const flowBlocker = (queues: readonly Queue[], remedy: string | undefined): RunFinding => ({
+  level: 'blocker',
+  problem: `${risk}, and these queues are dead-lettering now: ${joinQueues(queues)}`,
+  advice: lines('Pause their publishers until these queues have been empty for a minute.', remedy),
+  objects: queueSubjects(queues),
+  override: 'dead-letter-loss',
+});
+
+async function remedyFor(api: ManagementApi, version: string, queues: readonly Queue[], converts: boolean) {
+  const commands = await remedies(api, version, queues, converts);
+  if (commands.length === 0) return undefined;
+  return lines(
+    `A quorum queue keeps them with at-least-once dead-lettering. ${atLeastOncePrice}`,
+    ...commands.slice(0, 5).map((command) => `  ${command}`),
+  );
 }
 
 /**
  * Only a policy for quorum queues can take the two keys: a classic queue would lose that whole policy, and a new policy
  * would displace the one with the exchange. The exchange must be in it, or `overflow` would reach other queues.
  */
-async function remedies(survey: Survey, queues: readonly Queue[], converts: boolean): Promise<readonly string[]> {
-  const version = sourceVersion(survey) ?? '';
-  const api = answeringMembers(survey.members)[0]?.member.node.api;
-  if (api === undefined || !hasFeature(version, 'at_least_once_dead_letters')) return [];
+async function remedies(api: ManagementApi, version: string, queues: readonly Queue[], converts: boolean) {
+  if (!hasFeature(version, 'at_least_once_dead_letters')) return [];
   const policies = (queues.some(({ type }) => type === 'quorum') && (await listPolicies(api).catch(asUnknown))) || [];
   const set = Object.entries(atLeastOnce).map((pair) => pair.join('='));
   const commands = queues.flatMap((queue) => {

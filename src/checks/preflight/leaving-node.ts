@@ -5,7 +5,9 @@ import { maxAdvisedCommands, replicaCommand } from '../queues/replica-commands.j
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
 import { blocksRemoval, isOnlyOn, isReplicated, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';
+import { backlogOf } from './backlog.js';
 import { consumersOf } from './consumers.js';
+import { deadLettersOf } from './dead-letters.js';
 import {
   blocker,
   type Check,
@@ -37,6 +39,8 @@ export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string,
       leaving.copies !== undefined,
     ),
   consumers: consumersOf([leaving.member.name]),
+  backlog: backlogOf({ nodes: leaving.runs ? [leaving.member] : [] }),
+  'dead-letters': deadLettersOf({ nodes: leaving.runs ? [leaving.member.name] : [] }),
   discovery: ({ members }) => {
     const { name } = leaving.member;
     const host = name.slice(name.indexOf('@') + 1);

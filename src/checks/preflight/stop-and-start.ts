@@ -7,6 +7,9 @@ import { compareViews } from '../nodes/membership.js';
 import { joinQueues } from '../queue-list.js';
 import type { StartingNode, StartOrder } from '../survey/start-order.js';
 import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
+import { backlogOf } from './backlog.js';
+import { bootRefusals } from './boot-refusals.js';
+import { deadLetters } from './dead-letters.js';
 import { metadataFiles } from './metadata-files.js';
 import { brokerFindings, inContainers } from './reach.js';
 import {
@@ -108,6 +111,9 @@ export const stopChecks: Readonly<Record<string, Check>> = {
   reach: stoppingReach,
   together,
   lasting,
+  backlog: backlogOf(),
+  'dead-letters': deadLetters,
+  'boot-refusals': bootRefusals,
   'metadata-files': metadataFiles,
 };
 

@@ -91,8 +91,7 @@ export function flowWatcher({ node, overview }: AnsweringNode, { limits, hasNote
       const { exchange } = deadLetterRoute(queue.arguments, asRecord(queue.effective_policy_definition));
       if (withoutConsumers(queue) === 'unread' && (rateOf(queue, 'messages') ?? 0) > 0) unconsumed.push(queue);
       if (!wantsDrops || exchange === '' || unaccounted(queue, totalOf) <= 0) return;
-      // The server does not count what consumers of AMQP 1.0 or MQTT take.
-      if (queue.consumers !== 0 && totalOf(queue.message_stats, 'deliver_get') === 0) return;
+      if (hasUncountedConsumers(queue)) return;
       const causes = causesOfDrops(queue, version);
       const isLosing = presentRate(queue.message_stats, 'publish') > 0 && unaccounted(queue, totalOf) > lagOf(queue);
       if (causes.length > 0 || (isLosing && !rejectsExcess(queue, version)))
@@ -221,6 +220,14 @@ async function recentDrops(api: ManagementApi, { queue, causes, deadLetterExchan
   const count = Math.min(unaccounted(recent, growthOf), unaccounted(queue, totalOf));
   return count > lagOf(queue) && (causes.length > 0 || keepsLosing(recent)) ? count : 0;
 }
+
+/** Whether messages keep leaving a queue without being taken. It needs the samples of at least 45 s, in steps of 5 s. */
+export const keepsDropping = (recent: Queue): boolean =>
+  !hasUncountedConsumers(recent) && unaccounted(recent, growthOf) > lagOf(recent) && keepsLosing(recent);
+
+/** The server does not count what consumers of AMQP 1.0 or MQTT take. */
+const hasUncountedConsumers = ({ consumers, message_stats: stats }: Queue): boolean =>
+  consumers !== 0 && totalOf(stats, 'deliver_get') === 0;
 
 /** A purge or a restart leaves one step in the counters. A real loss shows in each third of the last 45 s. */
 const keepsLosing = (recent: Queue): boolean =>

@@ -28,6 +28,7 @@ export const overrides = {
   'old-cookie': 'continue even if the survivor keeps its Erlang cookie, so that the lost nodes can harm it',
   'queue-loss': 'continue even if queues that exist only on the leaving node will be lost',
   'message-loss': 'continue even if messages will be deleted',
+  'dead-letter-loss': 'continue even if dead letters that are on their way may be dropped',
   'unreached-node': 'continue even if the node is unreachable and may still be running',
   'version-skew': 'continue even if a node runs a different RabbitMQ series than expected',
   'refused-clients': 'continue even if the nodes refuse clients or their declarations',
@@ -63,6 +64,12 @@ export const allowing = (...names: readonly Override[]): DeclaredOverrides =>
 export const nodeOverrides: DeclaredOverrides = {
   'unreached-node': 'with abort: skip a node that is unreachable or cannot be checked',
   'missing-queues': 'finish even if queues have disappeared during the run',
+};
+
+/** The overrides of every operation that drains or stops a member. */
+export const stopOverrides: DeclaredOverrides = {
+  'message-loss': 'continue even if the drain or stop of a node deletes waiting messages',
+  ...allowing('dead-letter-loss', 'federation-loss'),
 };
 
 /** A user-supplied program that runs before or after each node's turn. */

@@ -1,5 +1,6 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { drainedNodes, isDrained } from '../../checks/facts/views.js';
+import { backlogOf } from '../../checks/preflight/backlog.js';
 import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
 import {
   alarms,
@@ -172,6 +173,7 @@ const checks: Readonly<Record<string, Check>> = {
   'initial-sync': initialSync,
   'metadata-store': metadataStore,
   capacity,
+  backlog: backlogOf(),
   'dead-letters': deadLetters,
   'temporary-queues': temporaryQueues,
   confirms,

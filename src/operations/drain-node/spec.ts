@@ -1,5 +1,5 @@
 import { runsWith } from '../../checks/facts/node-queries.js';
-import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
 import { asUnknown } from '../../errors.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
@@ -26,7 +26,7 @@ export const drainNodeSpec: NodeOperationSpec = {
     'verify',
     'release',
   ],
-  overrides: { ...allowing('unavailable-queues', 'low-capacity', 'federation-loss'), ...nodeOverrides },
+  overrides: { ...allowing('unavailable-queues', 'low-capacity'), ...stopOverrides, ...nodeOverrides },
   lock: clusterLock,
   nodes: openAllMembers,
   texts: drainTexts,

@@ -4,6 +4,8 @@ import { type Clock, systemClock } from '../../async/clock.js';
 import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.js';
 import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
 import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
+import { findDeadLetterBlocker } from '../../checks/preflight/dead-letters.js';
+import { queueKey } from '../../checks/survey/queue-copies.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
@@ -13,7 +15,7 @@ import { visibleJson, visibleLines } from '../../format/visible.js';
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
-import { commandToType } from '../../text/advice.js';
+import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import {
   leadersByNode,
@@ -37,7 +39,7 @@ import {
 export interface RebalanceCommandInput {
   readonly cluster: Cluster;
   readonly args: { readonly action: 'plan' | 'run' | undefined };
-  readonly flags: RebalanceOptions;
+  readonly flags: RebalanceOptions & { readonly 'allow-dead-letter-loss'?: boolean };
   readonly signal: AbortSignal;
   readonly outputFormat: 'text' | 'json' | 'erlang';
   note(line: string): void;
@@ -59,6 +61,7 @@ export function runRebalance(input: RebalanceCommandInput): Result {
       const planOnly = args.action === 'plan';
       if (outputFormat !== 'json') await print(previewText(preview));
       else if (planOnly || preview.moves.length === 0) await writeJson(previewJson(preview));
+      if (preview.moves.length > 0) await assertNoDeadLetterFlow(input, preview);
       if (planOnly || preview.moves.length === 0) return 0;
       if (!(await input.confirm(confirmationText(preview)))) {
         input.note('Nothing was moved.');
@@ -76,6 +79,17 @@ export function runRebalance(input: RebalanceCommandInput): Result {
       return 0;
     },
   };
+}
+
+/** The server decides which leaders move, so each queue of the preview may. Throws CheckFailed. */
+async function assertNoDeadLetterFlow({ cluster, flags, note }: RebalanceCommandInput, { queues }: RebalancePreview) {
+  const movable = new Set(queues.map(queueKey));
+  const found = await findDeadLetterBlocker(cluster, (queue) => movable.has(queueKey(queue)));
+  if (found === undefined) return;
+  if (flags['allow-dead-letter-loss']) return note(`warning: ${found.problem}`);
+  throw new CheckFailed(found.problem, {
+    hint: lines(found.advice, 'Nothing was moved. To accept the risk, add --allow-dead-letter-loss.'),
+  });
 }
 
 const confirmationText = ({ moves, cluster }: RebalancePreview): string =>

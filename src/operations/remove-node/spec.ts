@@ -1,4 +1,4 @@
-import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
@@ -15,7 +15,8 @@ export const removeNodeSpec: NodeOperationSpec = {
   overrides: {
     ...nodeOverrides,
     ...leaveOverrides,
-    ...allowing('queue-loss', 'unreached-node', 'lost-consumers', 'silent-clients', 'federation-loss'),
+    ...allowing('queue-loss', 'unreached-node', 'lost-consumers', 'silent-clients'),
+    ...stopOverrides,
   },
   lock: clusterLock,
   nodes: openChangingMembers,

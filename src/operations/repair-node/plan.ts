@@ -42,6 +42,7 @@ import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
 import { megabytes } from '../../text/quantities.js';
 import { quoteWord } from '../../text/quote.js';
 import { withoutLostQueues } from '../remove-node/procedure.js';
+import { brokenNodeBacklog } from './backlog.js';
 import { cookieOfContainer, fitToContainer } from './in-container.js';
 import {
   asideText,
@@ -102,7 +103,7 @@ export async function planRepair(
       ),
     ...(leaving === undefined
       ? { changes: changesOf(member, cluster, data) }
-      : await rejoinChecks(leaving, members, data, repair)),
+      : { ...(await rejoinChecks(leaving, members, data, repair)), backlog: brokenNodeBacklog(member) }),
   });
   const replicas =
     leaving && replicasToRestore(copiesIn(survey.queues ?? []), member.name, plan.members, leaving.listed);
@@ -151,7 +152,7 @@ async function planRebuild(
       (await membership(withoutNodes(survey, [member.name, ...down]), options)).filter(
         ({ node }) => node !== member.name,
       ),
-    ...(isAll && { broker: canBeManaged(member) }),
+    ...(isAll && { broker: canBeManaged(member), backlog: brokenNodeBacklog(member) }),
     ...((isAll || queues.length + leftOver.length > 0) && {
       'data-directory': () => toVerdicts('data-directory', obstacles(data), 'the data can be set aside'),
     }),

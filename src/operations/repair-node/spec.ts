@@ -31,7 +31,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
     'queue-loss': 'continue even if queues that have no other copy will be lost',
     'unavailable-queues': 'with --gone: finish even if RabbitMQ cannot recover some queues or streams',
     ...joinOverrides,
-    ...allowing('lost-consumers', 'federation-loss'),
+    ...allowing('lost-consumers', 'federation-loss', 'message-loss'),
     'unreached-node': 'with abort or --gone: skip a machine that cannot be checked',
     'data-loss': 'continue even if the data that is moved aside has queues of its own',
   },

@@ -17,8 +17,10 @@ import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
 import { assertNoQueues, joinSteps, readJoinFacts, resetNode } from '../../runs/membership/join-steps.js';
 import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
+import { assertNoBacklog } from '../../runs/steps/count-backlog.js';
 import { runStepTool } from '../../runs/steps/node-tool.js';
 import { noteConsumers } from '../../runs/steps/watch-consumers.js';
+import { acceptsLossOfData } from './backlog.js';
 import {
   hasOwnHistory,
   markShutOut,
@@ -120,7 +122,12 @@ async function saveOwnDefinitions({ engine, member, timeout, note }: NodeContext
   note(`the definitions of its side are saved in ${file}`);
 }
 
+async function countBacklog(context: NodeContext<RepairPlan>): Promise<void> {
+  if (!acceptsLossOfData(context.engine.plan.options)) await assertNoBacklog(context, { mayBeBroken: true });
+}
+
 export const stop = beforeAside('stop', async (context) => {
+  await countBacklog(context);
   await noteConsumers(context, 'stop');
   await context.engine.lock.check();
   await runJob(context, 'stop', context.member.service.stopArgv);
@@ -219,6 +226,7 @@ const leaveInPlace: readonly RepairStep[] = [
   // An earlier attempt has stopped the application, and the diagnosis would name only that.
   { ...gate, applies: ({ member }) => isApplicationRunning(member) },
   always('stop-app', async (context) => {
+    await countBacklog(context);
     // A restart of the container has let clients in again.
     if (await isApplicationRunning(context.member)) await retireCopy(context);
     await runStepTool(context, context.member, 'rabbitmqctl', 'stop_app');

@@ -10,6 +10,7 @@ import type { PlanResult } from '../../runs/engine/procedure.js';
 import { preflight } from '../../runs/preflight/preflight.js';
 import { lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
+import { brokenNodeBacklog } from './backlog.js';
 import { checkGone, goneBlockers } from './gone-nodes.js';
 import { asideText, type DataContents, readDataContents } from './node-data.js';
 import type { RepairPlan, RepairRunOptions } from './options.js';
@@ -59,6 +60,7 @@ export async function planSurvivor(
       ),
     'only-copy': () =>
       toVerdicts('only-copy', lostQueues(queues, name, installed?.rabbitmq), 'every queue has a copy on the node'),
+    backlog: brokenNodeBacklog(member),
     'lost-majority': () => toVerdicts('lost-majority', [consent(name, gone, keepsCookie)], ''),
   });
   const details = [

@@ -1,4 +1,4 @@
-import { allowing, replacedNode } from '../../cluster/runs/run-options.js';
+import { allowing, replacedNode, stopOverrides } from '../../cluster/runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
@@ -15,7 +15,8 @@ export const replaceNodeSpec: NodeOperationSpec<ReplacementPlan> = {
   overrides: {
     ...joinOverrides,
     ...leaveOverrides,
-    ...allowing('queue-loss', 'unreached-node', 'lost-consumers', 'silent-clients', 'federation-loss'),
+    ...allowing('queue-loss', 'unreached-node', 'lost-consumers', 'silent-clients'),
+    ...stopOverrides,
   },
   lock: clusterLock,
   nodes: openChangingMembers,

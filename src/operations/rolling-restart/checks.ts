@@ -1,3 +1,4 @@
+import { backlogOf } from '../../checks/preflight/backlog.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
@@ -54,6 +55,7 @@ export const restartChecks: Readonly<Record<string, Check>> = {
   disk,
   'node-cleanup': nodeCleanup,
   needrestart,
+  backlog: backlogOf(),
   'dead-letters': deadLetters,
   'temporary-queues': temporaryQueues,
   confirms,

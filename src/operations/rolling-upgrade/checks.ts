@@ -1,5 +1,6 @@
 import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
 import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
+import { backlogOf } from '../../checks/preflight/backlog.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
@@ -66,6 +67,7 @@ export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {
   disk,
   'node-cleanup': nodeCleanup,
   needrestart,
+  backlog: backlogOf(),
   'dead-letters': deadLetters,
   'temporary-queues': temporaryQueues,
   confirms,

@@ -7,7 +7,6 @@ import { listRepairable } from '../../checks/inventory/ask-node.js';
 import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.js';
 import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import { deletedMetadata } from '../../checks/machine/metadata-files.js';
-import { federation } from '../../checks/preflight/federation.js';
 import { brokerFindings } from '../../checks/preflight/reach.js';
 import { type CriticalQueue, quorumCritical, quorumCriticalByTool } from '../../checks/queues/quorum.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
@@ -34,8 +33,9 @@ import { fullName } from '../../runs/nodes/open-run-nodes.js';
 import { reachThroughAnyMember } from '../../runs/nodes/reach-cluster.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
-import { commandToType, lines } from '../../text/advice.js';
+import { commandToType } from '../../text/advice.js';
 import { announceConsumers } from './cancelled-consumers.js';
+import { assertNoBacklog, assertStopIsSafe } from './stop-checks.js';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {
@@ -44,7 +44,6 @@ export interface BrokerCommandInput {
   readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on' | 'keep-connections'> & {
     readonly wait: number;
     readonly 'allow-unavailable-queues'?: boolean;
-    readonly 'allow-federation-loss'?: boolean;
   };
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal: AbortSignal;
@@ -123,14 +122,17 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   }
   const checksQuorum = !probe.unverified && input.flags['allow-unavailable-queues'] !== true;
   if (checksQuorum) await assertNotQuorumCritical(member, probe);
-  if (input.flags['allow-federation-loss'] !== true) await assertLinksLoseNothing(input, member);
+  await assertStopIsSafe(input, member, probe);
   const reconnectConsumers = await announceConsumers(input, member.name);
   const sinceCheck = stopwatch();
   if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${machineOf(member, probe)}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');
   }
   // The question may have been open for a long time.
-  if (checksQuorum && sinceCheck() > 1000) await assertNotQuorumCritical(member, probe);
+  if (sinceCheck() > 1000) {
+    await assertNoBacklog(input, member, probe);
+    if (checksQuorum) await assertNotQuorumCritical(member, probe);
+  }
   await runBrokerJob(input, member, 'stop', member.service.stopArgv);
   const now = await member.service.probe();
   if (now.processes > 0)
@@ -208,21 +210,6 @@ async function assertNotQuorumCritical(member: Member, probe: BrokerProbe): Prom
   throw new CheckFailed(`these queues would be unavailable without ${member.name}: ${names}`, {
     node: member.name,
     hint: `Wait until their other replicas are back, or stop it anyway: ${commandToType('stop-node', [member.name], { 'allow-unavailable-queues': true })}`,
-  });
-}
-
-/** Throws CheckFailed if a federated exchange would lose messages. */
-async function assertLinksLoseNothing({ cluster, flags, note }: BrokerCommandInput, member: Member): Promise<void> {
-  const [found] = await federation(cluster.api, [member]);
-  if (found === undefined) return;
-  if (found.level !== 'blocker') return note(`warning: federation: ${found.problem}`);
-  const anyway = commandToType('stop-node', [member.name], {
-    'allow-unavailable-queues': flags['allow-unavailable-queues'],
-    'allow-federation-loss': true,
-  });
-  throw new CheckFailed(`federation: ${found.problem}`, {
-    node: member.name,
-    hint: lines(found.advice, `Or stop it anyway: ${anyway}`),
   });
 }
 

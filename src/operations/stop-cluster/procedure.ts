@@ -22,6 +22,7 @@ import { makePlan } from '../../runs/preflight/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
+import { assertNoBacklog } from '../../runs/steps/count-backlog.js';
 import { commandToType } from '../../text/advice.js';
 import { stopEnd, stopRollback, stopStatus } from './rollback.js';
 import { writeStopRecord } from './stop-record.js';
@@ -82,8 +83,10 @@ async function checkNoPartition({ engine }: NodeContext): Promise<true | string>
 async function stop(context: NodeContext): Promise<void> {
   const { member, engine } = context;
   const probes = await Promise.all(engine.members.map((peer) => peer.service.probe()));
-  const running = probes.filter((probe) => !isDown(probe)).length;
-  if (running - 1 < majorityOf(engine.members.length)) await engine.lock.release();
+  const running = engine.members.filter((_, index) => probes[index] && !isDown(probes[index]));
+  // A pause before the first stop harms nobody, and with pause_minority one stop can end two nodes.
+  await assertNoBacklog(context, { members: running });
+  if (running.length - 1 < majorityOf(engine.members.length)) await engine.lock.release();
   await runJob(context, 'stop', member.service.stopArgv);
 }
 

@@ -1,4 +1,4 @@
-import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { openMachines } from '../../runs/nodes/open-run-nodes.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
@@ -11,7 +11,7 @@ export const stopClusterSpec: OperationSpec<Plan, OperationFlags> = {
   kind: 'stop-cluster',
   options: (flags) => runOptionsOf('stop-cluster', flags),
   states: ['export', 'remember', 'gate', 'stop', 'prove-down', 'start', 'verify', 'release'],
-  overrides: { ...nodeOverrides, ...allowing('federation-loss') },
+  overrides: { ...nodeOverrides, ...stopOverrides, ...allowing('deprecated-features', 'boot-definitions') },
   lock: stopLock,
   nodes: openMachines,
   texts: stopTexts,

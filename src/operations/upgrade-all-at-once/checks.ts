@@ -1,5 +1,6 @@
 import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
 import { canDrainQueues, diskOfMachines, promotion, reachAndInstall } from '../../checks/preflight/all-at-once.js';
+import { backlogOf } from '../../checks/preflight/backlog.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
@@ -40,6 +41,7 @@ export const allAtOnceChecks: Readonly<Record<string, Check>> = {
   'ram-nodes': ramNodes,
   disk: diskOfMachines,
   'node-cleanup': nodeCleanup,
+  backlog: backlogOf(),
   'dead-letters': deadLetters,
   confirms,
   clients,

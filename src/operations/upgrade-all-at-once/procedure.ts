@@ -17,6 +17,7 @@ import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../r
 import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.js';
 import { releaseUpgradedNode } from '../../runs/steps/after-nodes.js';
 import { holdPackages, saveInitialDefinitions, stagePackages } from '../../runs/steps/before-nodes.js';
+import { assertNoBacklog } from '../../runs/steps/count-backlog.js';
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
 import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
 import { passTrial } from '../../runs/trial/upgrade-trial.js';
@@ -94,6 +95,7 @@ async function prepareOutage(engine: Engine): Promise<void> {
     for (const node of nodes) await perform(engine, node, hookBefore);
     await noteFlows(engine, 'the outage');
     if (options.drainQueues === true) await drainQueues(engine);
+    for (const node of nodes.slice(0, 1)) await perform(engine, node, countBacklogs);
     // Hooks and consumers may have taken long.
     if (options.drainQueues === true || options.hookBefore !== undefined) {
       for (const node of nodes.slice(0, 1)) await perform(engine, node, gate);
@@ -123,6 +125,12 @@ const gate: Action = {
     await assertNoDowngrade(context);
     await context.wait(async () => (await problemOf(context.engine))?.message ?? true);
   },
+};
+
+/** Counts on all nodes before the first one stops, because a pause would then prolong the outage. */
+const countBacklogs: Action = {
+  state: 'gate',
+  perform: (context) => assertNoBacklog(context, { members: context.engine.members }),
 };
 
 /** Plans the nodes in stop order. If any node needs the upgrade, all of them are stopped. */

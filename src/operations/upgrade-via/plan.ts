@@ -2,11 +2,12 @@ import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
 import type { ObjectFilter } from '../../checks/features/features.js';
 import { khepriProblem } from '../../checks/features/flag-guard.js';
 import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
+import { backlogOf } from '../../checks/preflight/backlog.js';
 import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
 import { clients, declarations } from '../../checks/preflight/clients.js';
 import { unreplicated } from '../../checks/preflight/cluster-health.js';
 import { consumersOf } from '../../checks/preflight/consumers.js';
-import { deadLetters } from '../../checks/preflight/dead-letters.js';
+import { deadLettersOf } from '../../checks/preflight/dead-letters.js';
 import { erlang } from '../../checks/preflight/erlang.js';
 import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
 import { withPrefetchWays } from '../../checks/preflight/global-prefetch.js';
@@ -15,6 +16,7 @@ import { withoutSsh } from '../../checks/preflight/reach.js';
 import { config, ramNodes } from '../../checks/preflight/settings.js';
 import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { packages, path } from '../../checks/preflight/versions.js';
+import { queueKey } from '../../checks/survey/queue-copies.js';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -23,6 +25,7 @@ import type { RunNodes } from '../../cluster/runs/member.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { Defect } from '../../errors.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
+import type { ExposedQueue } from '../../queues/stop-losses.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
 import { applyOverrides, preflight } from '../../runs/preflight/preflight.js';
 import { changesText } from '../../runs/progress/words.js';
@@ -81,9 +84,8 @@ export async function planWay(
     bootsFirst ? afterBoot(verdict, options, convertsLater && intoFour?.from) : verdict;
   const checks = {
     ...firstHopChecks(flagsFirst, convertsFirst && restartFirst === undefined),
-    // The migration reports the queues that it converts before any node stops.
-    'dead-letters': (survey: Survey, own: RunOptions) =>
-      deadLetters(bootsFirst ? survey : withoutMirrors(survey, mirroring.covers), own),
+    'dead-letters': deadLettersOf({ isConverted: (queue) => !bootsFirst && mirroring.covers('queues', queue) }),
+    ...(intoFour && { backlog: backlogOf({ foresee: afterMirroring(today, mirroring.covers) }) }),
     'without-ssh': (survey: Survey) => withoutSsh(survey, { ...options, kind: first.options.kind }),
     // Nodes that boot before the conversion need today's queue types.
     'boot-definitions': bootsFirst ? bootDefinitions : () => [],
@@ -179,6 +181,13 @@ const withoutMirrors = (today: Survey, converts: ObjectFilter): Survey => ({
   ...today,
   queues: today.queues?.filter((queue) => !converts('queues', queue)).map((queue) => ({ ...queue, slave_nodes: [] })),
 });
+
+/** The same for the count of backlogs. */
+function afterMirroring({ queues = [] }: Survey, converts: ObjectFilter) {
+  const converted = new Set(queues.filter((queue) => converts('queues', queue)).map(queueKey));
+  return (queue: ExposedQueue) =>
+    converted.has(queueKey(queue)) ? undefined : { ...queue, mirrors: 0, synchronised: 0 };
+}
 
 const needsKhepri = (version: string): boolean => hasFeature(version, 'khepri_only');
 

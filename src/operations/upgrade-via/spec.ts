@@ -35,7 +35,7 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
       'continue even if RabbitMQ 4 will refuse messages above 16 MiB, or a queue of --migrate-queues could hold one above max_message_size',
     'missing-messages': 'alias of --allow-message-loss',
     'message-loss':
-      'with --migrate-queues: continue even if messages expire, or exceed a length limit, while they move',
+      'continue even if the stop of a node deletes waiting messages, or if messages expire or exceed a limit in a migration',
   },
   lock: parentLock,
   nodes: openAllMembers,

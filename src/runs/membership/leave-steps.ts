@@ -25,6 +25,7 @@ import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-t
 import { isRetryable, type Poll, type Remaining } from '../engine/wait-until.js';
 import { isUnreachable } from '../nodes/unreachable.js';
 import { LagTracker, LagWait } from '../rolling/await-positions.js';
+import { assertNoBacklog } from '../steps/count-backlog.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { noteConsumers } from '../steps/watch-consumers.js';
@@ -173,6 +174,7 @@ const drain: Step<LeaveFacts> = {
   applies: canDrain,
   isDone: ({ isMember: listed, runs, drained }) => !listed || !runs || drained,
   perform: async (context) => {
+    await assertNoBacklog(context);
     // The drain stops the node's replicas, and the statistics may have hidden that a queue needs one of them.
     await removeReplicas(context, needsNodeForMajority);
     await noteFlows(context.engine, `the stop of ${context.member.name}`);
@@ -211,6 +213,7 @@ const stopApp: Step<LeaveFacts> = {
   isDone: ({ isMember: listed, runs }) => !listed || !runs,
   perform: async (context) => {
     const { engine, member } = context;
+    await assertNoBacklog(context);
     await engine.lock.check();
     await context.wait(() => checkPeersHealthy(context));
     await handOverCoordinator(context);

@@ -1,4 +1,4 @@
-import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { clusterLock } from '../lock/lock-kind.js';
 import { openAllMembers } from '../nodes/open-run-nodes.js';
@@ -20,8 +20,8 @@ export const rollingSpec = {
       'silent-clients',
       'lost-consumers',
       'lost-plugins',
-      'federation-loss',
     ),
+    ...stopOverrides,
     ...nodeOverrides,
   },
   lock: clusterLock,

@@ -17,6 +17,7 @@ import { isRetryableAfterStart } from '../engine/wait-until.js';
 import { ifUnreachable } from '../nodes/unreachable.js';
 import { stateProvingBoot } from '../records/journal.js';
 import { startsNewVersion } from '../records/plan.js';
+import { assertNoBacklog } from '../steps/count-backlog.js';
 import { dropDataCopy, findDataCopy, wantsDataCopy } from '../steps/data-copy.js';
 import { noteConsumers, reconnectConsumers } from '../steps/watch-consumers.js';
 import { noteFlows, noteStop } from '../steps/watch-flows.js';
@@ -27,6 +28,7 @@ export const stop: Step = {
   isDone: (facts) => hasReachedPhase(facts, 'down'),
   perform: async (context) => {
     const { service } = context.member;
+    await assertNoBacklog(context);
     // The broker has run on its data since, so a copy from an earlier attempt is stale.
     if (wantsDataCopy(context) && (await service.probe()).service === 'active') await dropDataCopy(context);
     await noteFlows(context.engine, `the stop of ${context.member.name}`);

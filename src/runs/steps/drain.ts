@@ -12,6 +12,7 @@ import { Paused } from '../engine/engine.js';
 import { hasReachedPhase } from '../engine/node-facts.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import type { PollAnswer } from '../engine/wait-until.js';
+import { assertNoBacklog } from './count-backlog.js';
 import { type RemainingClients, watchClients } from './drained-clients.js';
 import { awaitQuorumSafe } from './replicas.js';
 import { noteConsumers } from './watch-consumers.js';
@@ -26,6 +27,7 @@ export const drain: Step = {
   applies: canDrain,
   isDone: (facts) => hasReachedPhase(facts, 'drained'),
   perform: async (context) => {
+    await assertNoBacklog(context);
     for (const attempt of [1, 2]) {
       // Check again, because moving leaders takes time. Not on the retry: a half-drained node no longer answers.
       if (attempt === 1) await awaitQuorumSafe(context);

@@ -40,6 +40,8 @@ export function runOwnTool(
     case 'check_running':
       return json({ result: 'ok' });
     case 'eval':
+      if (words.some((word) => word.includes('backlogs_counted')))
+        return { stdout: `${node.exposed ?? ''}backlogs_counted\n` };
       if (words.some((word) => word.includes('replicas_asked'))) return { stdout: 'replicas_asked\n' };
       if (words.some((word) => word.includes('groups_listed')))
         return { stdout: `${node.raftGroups ?? ''}groups_listed\n` };

@@ -104,6 +104,8 @@ export interface SimulatedNode {
   leaderless?: number;
   /** Its lines about the other Raft groups. */
   raftGroups?: string;
+  /** Its lines about the queues whose messages a stop can delete. */
+  exposed?: string;
   /** The node that a file in its data names as given up. */
   hasGivenUp?: string | undefined;
   /** The id in its metadata store, if that is not the cluster's. */

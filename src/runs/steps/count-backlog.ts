@@ -1,0 +1,52 @@
+import { backlogBlockers, stopOf } from '../../checks/preflight/backlog.js';
+import type { Verdict } from '../../checks/preflight/verdict.js';
+import type { Member } from '../../cluster/runs/member.js';
+import { TimedOut } from '../../errors.js';
+import { consentTo, liftAccepted } from '../engine/consent.js';
+import { type Engine, Paused } from '../engine/engine.js';
+import type { NodeContext } from '../engine/node-turn.js';
+import type { PollAnswer } from '../engine/wait-until.js';
+
+/** Seconds for which a backlog may stand still: the previous turn has disconnected its consumers. */
+const graceSeconds = 30;
+
+/** In ms. After a drain, messages wait for the clients that are reconnecting, so the stop relies on the count before it. */
+const countLasts = 60_000;
+
+const lastCount = new WeakMap<Engine, { readonly node: string; readonly at: number }>();
+
+/**
+ * Counts the messages that the drain or stop of `members` would delete, and waits while consumers take them. Throws Paused
+ * unless the operator has accepted their loss. `mayBeBroken` lets a node that answers nothing stop.
+ */
+export async function assertNoBacklog(
+  context: NodeContext,
+  { members = [context.member], mayBeBroken }: { members?: readonly Member[]; mayBeBroken?: true } = {},
+): Promise<void> {
+  const { engine, member, state } = context;
+  const { clock, signal, plan } = engine;
+  const last = lastCount.get(engine);
+  if (plan.options.overrides.includes('message-loss')) return;
+  if (state !== 'drain' && last?.node === member.name && clock.now() - last.at < countLasts) return;
+  let blockers: readonly Verdict[] = [];
+  const problems = () => blockers.map(({ node, problem }) => `${node}: ${problem}`).join('; ');
+  const count = async (): Promise<PollAnswer> => {
+    blockers = (await backlogBlockers(members, stopOf(plan.options.kind), { clock, signal }))
+      .map((finding) => liftAccepted(plan.accepted, { check: 'backlog', ...finding }))
+      .filter(({ level, unchecked }) => level === 'blocker' && !(unchecked && mayBeBroken));
+    const left = blockers.flatMap(({ queues = [] }) => queues).reduce((sum, one) => sum + (one.messages ?? 0), 0);
+    return blockers.length === 0 || { reason: problems(), left, unit: 'messages' };
+  };
+  try {
+    await context.wait(count, { timeout: Math.min(graceSeconds, context.timeout) });
+  } catch (error) {
+    const consent = consentTo(blockers);
+    if (!(error instanceof TimedOut) || consent === undefined) throw error;
+    throw new Paused(state, problems(), {
+      node: member.name,
+      hint: blockers[0]?.advice,
+      accept: { ...consent, lead: 'To lose these messages' },
+    });
+  }
+  lastCount.set(engine, { node: member.name, at: clock.now() });
+}
