@@ -82,7 +82,7 @@ export async function findBacklogs(
   };
   const first = await ask();
   let found = [...first.values()].flatMap((queue) => backlogOf(queue, stop, queue) ?? []);
-  for (let waited = 0; waited < patienceSeconds && found.length > 0; waited++) {
+  for (let waited = 0; waited < patienceSeconds && found.some(({ messages }) => messages !== undefined); waited++) {
     await clock.sleep(1000, signal);
     const now = await ask();
     found = found.flatMap((backlog) => {

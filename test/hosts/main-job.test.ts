@@ -4,7 +4,7 @@ import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { runsTier } from '../runner/tiers.js';
 import { Operator } from './operator.js';
-import { ensureAlone, members, outputOf, runningMembers, toolSays } from './states.js';
+import { dropBacklogs, ensureAlone, members, outputOf, runningMembers, toolSays } from './states.js';
 
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
 
@@ -18,6 +18,7 @@ function mainJob(lab: () => Lab): void {
   beforeAll(async () => {
     [first, second, third] = hostsOf(lab());
     await ensureAlone(first, second, third);
+    await dropBacklogs(second, third);
     operator = new Operator(lab(), { hosts: lab().hosts });
   });
   afterAll(async () => {

@@ -179,7 +179,7 @@ function describeOutput(lab: () => Lab, version: string): void {
       expect(await answer('status', route)).toMatchObject({ alarms: [{ resource: 'memory' }] });
     }
     expect(await answer('rolling-restart --yes', [], [69])).toMatchObject({ outcome: 'blocked' });
-    expect(await answer('stop-cluster --yes --allow-federation-loss')).toMatchObject({
+    expect(await answer('stop-cluster --yes --allow-federation-loss --allow-message-loss')).toMatchObject({
       outcome: 'done',
       nodes: { [node()]: 'done' },
     });

@@ -34,11 +34,20 @@ export async function peerOf({ hosts }: Lab, host: LabHost): Promise<LabHost> {
 export async function ensureCluster(first: LabHost, second: LabHost): Promise<void> {
   const wanted = String([first.node, second.node].toSorted());
   const seen = await Promise.all([runningMembers(first), members(second)]).catch(() => []);
-  if (seen.length > 0 && seen.every((names) => String(names) === wanted)) return;
+  if (seen.length > 0 && seen.every((names) => String(names) === wanted)) return dropBacklogs(first);
   await ensureAlone(first, second);
+  await dropBacklogs(first);
   // join_cluster resets the node. A reset before it would damage a node of 4.2.
   for (const step of [['stop_app'], ['join_cluster', first.node], ['start_app']]) await toolSays(second, ...step);
   await second.awaitBroker();
+}
+
+/** Deletes the queues in which earlier tests have left messages that would block a stop. */
+export async function dropBacklogs(...hosts: readonly LabHost[]): Promise<void> {
+  const drop = `[catch rabbit_amqqueue:delete(Q, false, false, <<"test">>) || Q <- rabbit_amqqueue:list(),
+    amqqueue:get_type(Q) =:= rabbit_classic_queue,
+    [{_, All}, {_, Kept}] <- [catch rabbit_amqqueue:info(Q, [messages, messages_persistent])], All > Kept], ok.`;
+  await Promise.all(hosts.map((host) => toolSays(host, 'eval', drop)));
 }
 
 /** Resets each host unless it is a single-node cluster. A single node keeps its data. */

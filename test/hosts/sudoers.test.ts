@@ -4,7 +4,7 @@ import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { withLab } from '../lab/with-lab.js';
 import { Operator } from './operator.js';
-import { ensureAlone, outputOf } from './states.js';
+import { dropBacklogs, ensureAlone, outputOf } from './states.js';
 import { sudoersLines } from './sudoers-lines.js';
 import { lastHosts } from './two-hosts.js';
 
@@ -64,6 +64,7 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
   beforeAll(async () => {
     [host] = lastHosts(lab());
     await ensureAlone(host);
+    await dropBacklogs(host);
     operator = new Operator(lab(), { hosts: [host], ssh: { user: 'deploy' } });
     const made = await host.run([
       ...['sh', '-ec'],

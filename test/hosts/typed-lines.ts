@@ -26,8 +26,8 @@ ssh() { command ${quoteWords(['ssh', '-F', lab.sshConfigFile])} "$@"; }
 }
 
 /** Types the printed commands that have a line of their own and match `topic`, each once. Restarts skip their trial. */
-export async function typeAdvice(lab: Lab, output: string, topic: RegExp): Promise<void> {
+export async function typeAdvice(lab: Lab, output: string, topic: RegExp, restartOptions = ''): Promise<void> {
   const lines = [...new Set(output.match(/(?<=^ +)(rabbitctl|echo|ssh) .*/gm))].filter((line) => topic.test(line));
   expect(lines, output).not.toEqual([]);
-  for (const line of lines) await typeLine(lab, line.includes('rolling-restart') ? `${line} --yes --skip-trial` : line);
+  for (const line of lines) await typeLine(lab, line.includes('rolling-restart') ? `${line} --yes --skip-trial ${restartOptions}` : line);
 }

@@ -18,7 +18,9 @@ import { buildCluster } from './company/cluster.js';
 import { gapLimit, migrationGapLimit } from './traffic-through.js';
 
 const newest = await forkyVersion();
-const way = `--to ${newest} --via auto --migrate-queues --khepri`;
+/** orders.retry dead-letters a message each second, and stage 6 counts those that RabbitMQ drops. */
+const risk = '--allow-dead-letter-loss';
+const way = `--to ${newest} --via auto --migrate-queues --khepri ${risk}`;
 const busyQueues = ['orders', 'orders.retry', 'payments', 'audit', 'celery'];
 const lacking = labUnavailable() ?? repackUnavailable('3.13');
 const title = `a company goes from 3.13.7 to 4.3${lacking ? `: skipped, this machine ${lacking}` : ''}`;
@@ -91,7 +93,7 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
     await expect.poll(planAgain, { timeout: 300_000 }).toContain('global_qos = false');
     expect(plan).toContain(`transient_nonexcl_queues is in use: Debian's package of ${newest} permits it`);
     // The commands of the other way write the same file.
-    await typeAdvice(lab, plan.replace(/- Keep it\..*?- Deny it/s, ''), /90-.*\.conf/);
+    await typeAdvice(lab, plan.replace(/- Keep it\..*?- Deny it/s, ''), /90-.*\.conf/, risk);
   });
 
   test('stage 3: the plan corrects the boot file, and asks for consent to lose the retained message', async () => {
@@ -113,8 +115,9 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
 
   test('stage 5: the nodes restart once more', async () => {
     await expectWorkingApplications();
-    await awaitUnblocked('rolling-restart plan');
-    await whileServing(gapLimit, () => type('rolling-restart --yes'));
+    await awaitUnblocked(`rolling-restart plan ${risk}`);
+    expect(await type('rolling-restart plan', 69)).toMatch(/1 blocker:\n +✗ dead-letters: .*orders\.retry in shop/s);
+    await whileServing(gapLimit, () => type(`rolling-restart --yes ${risk}`));
   });
 
   test('stage 6: the applications run, and lack only what the plans announced', async () => {
@@ -128,8 +131,8 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
         .flatMap((queue) => applications.missing(queue).map((key) => `${queue} ${key}`));
     };
     await expect.poll(missing, { timeout: 120_000 }).toEqual([]);
-    // One message expires each second, and an election takes less. The plans warn that RabbitMQ drops such a message.
-    expect(await awaitUnblocked('rolling-restart plan')).toMatch(/! dead-letters: .*orders\.retry in shop/);
+    // One message expires each second, and an election takes less. The operator has accepted that RabbitMQ drops such a message.
+    expect(await awaitUnblocked(`rolling-restart plan ${risk}`)).toMatch(/! dead-letters: .*orders\.retry in shop/);
     const dropped = () => applications.run('drain').then(() => applications.missing('orders.retry').length);
     await expect.poll(dropped, { timeout: 120_000 }).toBeLessThanOrEqual(3);
     report(`  dropped dead letters: ${applications.missing('orders.retry').length}`);

@@ -22,7 +22,7 @@ import {
   lateFlows,
 } from './frameworks/applications.js';
 import { addFourthCompany, addVhosts, buildCluster } from './frameworks/cluster.js';
-import { Operator } from './frameworks/operator.js';
+import { acceptsDeadLetters, Operator } from './frameworks/operator.js';
 
 const newest = await forkyVersion();
 const lacking = labUnavailable() ?? repackUnavailable('3.13');
@@ -133,7 +133,7 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
   test('stage 6: the nodes restart once more, and then the applications', async () => {
     startAll();
     expect.soft(await idle(flows), 'idle after the upgrade').toEqual([]);
-    const plan = await until('a restart to pass its checks', () => type('rolling-restart plan'), { every: 3000 });
+    const plan = await until('a restart to pass its checks', () => type(`rolling-restart plan ${acceptsDeadLetters}`), { every: 3000 });
     await operator.restart(plan, atPause);
     expect.soft(await idle(flows), 'idle after the restart of the nodes').toEqual([]);
 
@@ -159,9 +159,11 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
     const warned = foreseen.filter(({ warning }) => Object.values(plans).every((text) => warning.test(text)));
     const shareOf = (name: string) => warned.find((one) => one.flows.test(name))?.share ?? 0;
     expect.soft(counts.filter(({ name, confirmed, lost }) => lost > confirmed * shareOf(name))).toEqual([]);
+    const { override = [], others = [] } = Object.groupBy(decisions, ({ kind }) => (kind === 'override' ? kind : 'others'));
+    expect.soft(override, 'the decision about dead letters').toHaveLength(1);
     for (const company of ['company', 'fourth'])
       expect
-        .soft(decisions.filter(({ owner }) => owner === company || owner === 'all').length, company)
+        .soft(others.filter(({ owner }) => owner === company || owner === 'all').length, company)
         .toBeLessThanOrEqual(3);
   });
 });

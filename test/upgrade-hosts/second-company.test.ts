@@ -46,7 +46,10 @@ test.skipIf(lacking)(title, { timeout: 7_200_000 }, async () => {
   await expectWorking();
 
   expect(await type('check-upgrade --to 4.3', 69)).toMatch(/old AMQP 1.0 addresses.*no priorities/s);
-  const plan = await type(`rolling-upgrade plan --to ${newest} --via auto --migrate-queues --khepri`, 69);
+  const planning = `rolling-upgrade plan --to ${newest} --via auto --migrate-queues --khepri`;
+  // Neutron's queues are not durable, and 4.x has no mirrors that could keep its backlog.
+  expect(await type(planning, 69)).toMatch(/2 blockers:.*✗ backlog.*billing\.info in neutron \(50 messages/s);
+  const plan = await type(`${planning} --allow-message-loss`, 69);
   expect(plan).toMatch(/cancels the consumers.*user shop/);
   const commands = plan.slice(plan.indexOf('1 blocker:')).match(/(?<=^ +)(rabbitctl|echo) .*/gm) ?? [];
   expect(commands, plan).toEqual([

@@ -52,7 +52,7 @@ withLab('trixie', 'the advice of health while a dead run keeps clients out', (la
   });
 
   test('a stopped cluster', async () => {
-    await run('stop-cluster', '--yes');
+    await run('stop-cluster', '--yes', '--allow-message-loss');
     await follow('start-cluster', health(), typing);
     await expectGone('does not answer', report);
   });

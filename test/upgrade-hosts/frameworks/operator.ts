@@ -7,7 +7,7 @@ import type { Lab } from '../../lab/lab.js';
 import { reportToStderr } from '../../lab/report.js';
 
 interface Decision {
-  readonly kind: 'blocker' | 'warning' | 'confirmation' | 'pause';
+  readonly kind: 'blocker' | 'override' | 'warning' | 'confirmation' | 'pause';
   /** A decision of `all` counts against the limit of each company. */
   readonly owner: 'company' | 'fourth' | 'frameworks' | 'all';
   readonly text: string;
@@ -22,6 +22,8 @@ interface Notes {
 
 /** Restarts the applications. Moleculer's hang is a stated limit, and the cure is to restart it alone. */
 type AtPause = (isMoleculer: boolean) => Promise<void>;
+
+export const acceptsDeadLetters = '--allow-dead-letter-loss';
 
 const commandsIn = (text: string): readonly string[] => text.match(/(?<=^ +|: +)(rabbitctl|echo) .*/gm) ?? [];
 const isUpgrade = (line: string) => line.startsWith('rabbitctl rolling-upgrade');
@@ -44,8 +46,14 @@ export class Operator {
     for (let round = 1; ; round++) {
       const { code, output } = await this.type(this.notes.upgrade.replace('rolling-upgrade', '$& plan'));
       if (code === 0) return this.#keepPlan('upgrade', output);
-      expect({ code, isLast: round === 8 }, output).toEqual({ code: 69, isLast: false });
+      expect({ code, isLast: round === 9 }, output).toEqual({ code: 69, isLast: false });
       const blockers = output.split(/^ +✗ /m).slice(1);
+      // Delay queues must stay classic, so their dead letters have no remedy. The ledger shows what they lose.
+      if (blockers.some((blocker) => blocker.startsWith('dead-letters: '))) {
+        this.notes.upgrade += ` ${acceptsDeadLetters}`;
+        this.#decide({ kind: 'override', owner, text: acceptsDeadLetters });
+        continue;
+      }
       const advising = blockers.filter((blocker) => commandsIn(blocker).length > 0);
       // A blocker without a command, such as a mirror that is catching up, passes by itself.
       if (advising.length === 0) await sleep(10_000);
@@ -80,7 +88,7 @@ export class Operator {
 
   async restart(plan: string, atPause: AtPause): Promise<string> {
     this.#keepPlan('restart', plan);
-    return this.#runToEnd('rabbitctl rolling-restart --yes', atPause);
+    return this.#runToEnd(`rabbitctl rolling-restart --yes ${acceptsDeadLetters}`, atPause);
   }
 
   async type(line: string): Promise<{ code: number; output: string }> {
