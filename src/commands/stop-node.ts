@@ -9,13 +9,14 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops the broker of one node, clustered or not; other brokers on its machine keep running';
   static override description =
-    'The node is not drained first: its clients are disconnected at once. The command refuses if queues would become unavailable, if messages would be lost, or if the node would not boot again. `start-node` starts the broker again. To look first, use `drain-node plan NODE`.';
+    'The node is not drained first: its clients are disconnected at once. The command refuses if queues would become unavailable, if messages would be lost, or if the node would not boot again. `start-node` starts the broker again. To look first, add --dry-run.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',
     lines: [ownerSshTo('the node to stop'), runDetection],
   };
   static override risky = true;
+  static override showsDryRun = true;
   static override guide = 'docs/restarts.md';
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {

@@ -85,8 +85,8 @@ describe('fallback to the node tool', () => {
 
   it('addresses a node with a full host name by its long name', async () => {
     tool = nodeTool(node.url, { node: 'rabbit@mq1.example.com' });
-    await ask(['stop_app']);
-    expect(tool.calls()[0]?.words).toEqual(['--longnames', '--node', 'rabbit@mq1.example.com', 'stop_app']);
+    await ask(['start_app']);
+    expect(tool.calls()[0]?.words).toEqual(['--longnames', '--node', 'rabbit@mq1.example.com', 'start_app']);
   });
 
   it('passes on the exit code and the errors', async () => {
@@ -100,7 +100,7 @@ describe('fallback to the node tool', () => {
   });
 
   it('prints no notice for a command that always uses the node tool', async () => {
-    expect(await ask(['stop_app'])).toEqual({ code: 0, stdout: 'what the tool prints\n', stderr: '' });
+    expect(await ask(['start_app'])).toEqual({ code: 0, stdout: 'what the tool prints\n', stderr: '' });
     expect(node.seen).toEqual([]);
   });
 });

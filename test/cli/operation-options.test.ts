@@ -36,7 +36,7 @@ describe('--dry-run', () => {
   });
 
   it('says so too for a command without a plan', async () => {
-    expect(await dryRun('stop-node rabbit@a')).toContain('nothing was checked');
+    expect(await dryRun('start-node rabbit@a')).toContain('nothing was checked');
   });
 
   it.each([

@@ -104,7 +104,15 @@ withLab('trixie', 'a named cluster', (lab) =>
         const amqp = await openTunnel(broker, 5672, 5672);
         return through({ RABBITCTL_URL: tunnel.url }, 'dump-messages', 'orders', '--yes').finally(amqp.close);
       };
-      await done('publish_message', '--routing-key', 'orders', '--payload', 'first order', '--properties', '{"delivery_mode":2}');
+      await done(
+        'publish_message',
+        '--routing-key',
+        'orders',
+        '--payload',
+        'first order',
+        '--properties',
+        '{"delivery_mode":2}',
+      );
       expect(await dumpFrom(host(1))).toMatchObject({ code: 0, stdout: expect.stringContaining('first order') });
       expect(await dumpFrom(stranger())).toMatchObject({ code: 78, stderr: expect.stringContaining('AMQP at') });
     });

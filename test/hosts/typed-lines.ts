@@ -29,5 +29,6 @@ ssh() { command ${quoteWords(['ssh', '-F', lab.sshConfigFile])} "$@"; }
 export async function typeAdvice(lab: Lab, output: string, topic: RegExp, restartOptions = ''): Promise<void> {
   const lines = [...new Set(output.match(/(?<=^ +)(rabbitctl|echo|ssh) .*/gm))].filter((line) => topic.test(line));
   expect(lines, output).not.toEqual([]);
-  for (const line of lines) await typeLine(lab, line.includes('rolling-restart') ? `${line} --yes --skip-trial ${restartOptions}` : line);
+  for (const line of lines)
+    await typeLine(lab, line.includes('rolling-restart') ? `${line} --yes --skip-trial ${restartOptions}` : line);
 }

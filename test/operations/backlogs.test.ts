@@ -62,7 +62,9 @@ test.each(operations)('$kind pauses for a backlog that arose after the plan', as
   expect(endedOf(scene)).toMatch(/would delete waiting messages: jobs \(50 messages.*resume --accept/);
   expect(isUntouched()).toBe(true);
   expect(await scene.use('resume')).toMatchObject({ code: 75 });
-  expect(await scene.useWith('resume', { accepts: true } as never)).toMatchObject({ code: 0 });
+  expect(await scene.use('resume', { changed: { timeouts: {}, overrides: [], accepts: true } })).toMatchObject({
+    code: 0,
+  });
 });
 
 test('a node that was drained long ago is counted before its stop', async () => {

@@ -49,7 +49,9 @@ test('messages that pass through are no backlog, and a growing queue is one', as
   const at = (second: number) =>
     exposedLine('passing', { consumers: 1, received: 50 + 200 * second }) +
     exposedLine('growing', { consumers: 1, messages: 50 + 195 * second, received: 50 + 200 * second });
-  expect(await findBacklogs(nodeWith([0, 1, 2, 3].map(at)), 'stop')).toMatchObject([{ name: 'growing', messages: 635 }]);
+  expect(await findBacklogs(nodeWith([0, 1, 2, 3].map(at)), 'stop')).toMatchObject([
+    { name: 'growing', messages: 635 },
+  ]);
 });
 
 test('a server-named queue counts until its consumer has left it', async () => {

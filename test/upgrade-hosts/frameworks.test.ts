@@ -133,7 +133,9 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
   test('stage 6: the nodes restart once more, and then the applications', async () => {
     startAll();
     expect.soft(await idle(flows), 'idle after the upgrade').toEqual([]);
-    const plan = await until('a restart to pass its checks', () => type(`rolling-restart plan ${acceptsDeadLetters}`), { every: 3000 });
+    const plan = await until('a restart to pass its checks', () => type(`rolling-restart plan ${acceptsDeadLetters}`), {
+      every: 3000,
+    });
     await operator.restart(plan, atPause);
     expect.soft(await idle(flows), 'idle after the restart of the nodes').toEqual([]);
 
@@ -159,7 +161,9 @@ describe.skipIf(lacking)(title, { timeout: 7_200_000 }, () => {
     const warned = foreseen.filter(({ warning }) => Object.values(plans).every((text) => warning.test(text)));
     const shareOf = (name: string) => warned.find((one) => one.flows.test(name))?.share ?? 0;
     expect.soft(counts.filter(({ name, confirmed, lost }) => lost > confirmed * shareOf(name))).toEqual([]);
-    const { override = [], others = [] } = Object.groupBy(decisions, ({ kind }) => (kind === 'override' ? kind : 'others'));
+    const { override = [], others = [] } = Object.groupBy(decisions, ({ kind }) =>
+      kind === 'override' ? kind : 'others',
+    );
     expect.soft(override, 'the decision about dead letters').toHaveLength(1);
     for (const company of ['company', 'fourth'])
       expect

@@ -41,7 +41,9 @@ export const deadLettersOf =
       (queue) => hasReplicaOn(queue, turns) && !(kind === 'drain-node' && isUnreplicated(queue)),
     );
     // The plan of the whole upgrade has decided for its parts, and --drain-queues ends every flow.
-    const flowing = new Set(partOf === undefined && !options.drainQueues ? await findDeadLetterFlows(api, sources, disturbed) : []);
+    const flowing = new Set(
+      partOf === undefined && !options.drainQueues ? await findDeadLetterFlows(api, sources, disturbed) : [],
+    );
     const idle = survey.members.length > 1 ? sources.filter((one) => !flowing.has(one) && !isConverted(one)) : [];
     const adviceFor = (these: readonly Queue[]) => remedyFor(api, sourceVersion(survey) ?? '', these, migrateQueues);
     const found: RunFinding[] = flowing.size === 0 ? [] : [flowBlocker([...flowing], await adviceFor([...flowing]))];

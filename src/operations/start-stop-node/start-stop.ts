@@ -43,6 +43,7 @@ export interface BrokerCommandInput {
   readonly args: { readonly node: string };
   readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on' | 'keep-connections'> & {
     readonly wait: number;
+    readonly 'dry-run'?: boolean;
     readonly 'allow-unavailable-queues'?: boolean;
   };
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -124,6 +125,7 @@ export async function stopNode(input: BrokerCommandInput): Promise<Result> {
   if (checksQuorum) await assertNotQuorumCritical(member, probe);
   await assertStopIsSafe(input, member, probe);
   const reconnectConsumers = await announceConsumers(input, member.name);
+  if (input.flags['dry-run']) return brokerResult(input, member, probe, 'runs', 'can be stopped');
   const sinceCheck = stopwatch();
   if (!(await input.confirm(`Stop ${member.name}, ${runnerOf(probe)} on ${machineOf(member, probe)}?`))) {
     throw new Interrupted('not confirmed: nothing was stopped');

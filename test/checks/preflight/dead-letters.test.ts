@@ -1,6 +1,6 @@
-import { type RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { expect, test } from 'vitest';
 import { deadLetters } from '../../../src/checks/preflight/dead-letters.js';
+import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
 import { restart, three } from './surveys.js';
 
 const toDefault = { 'x-dead-letter-exchange': '' };
@@ -37,7 +37,7 @@ async function levelsOf(statistics: object, ttl: number, options: Partial<RunOpt
     { vhost: '/', name: 'retry', type: 'classic', node: 'rabbit@mq1', arguments: args, ...statistics },
     { vhost: '/', name: 'work', type: 'classic', node: 'rabbit@mq2' },
   ];
-  const verdicts = await deadLetters(three({ answers: { queues } }, { queues }), restart(options));
+  const verdicts = await deadLetters(three({ answers: { queues } }, { queues }), { ...restart(), ...options });
   return verdicts.map(({ level, override }) => override ?? level);
 }
 

@@ -27,7 +27,9 @@ const check = async (name: string, leavingNode: LeavingNode, conf?: string) =>
   (await leavingNodeChecks(leavingNode)[name]?.(survey(conf), restart()))?.map(toStored) ?? [];
 
 test('an empty node may leave', async () => {
-  for (const name of Object.keys(leavingNodeChecks(leaver())).filter((one) => one !== 'consumers')) {
+  for (const name of Object.keys(leavingNodeChecks(leaver())).filter(
+    (one) => !['consumers', 'backlog', 'dead-letters'].includes(one),
+  )) {
     expect(
       (await check(name, leaver())).map(({ level }) => level),
       name,

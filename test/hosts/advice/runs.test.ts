@@ -37,7 +37,9 @@ withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
       const overview = await asAdministrator(lab(), host(0))('GET', 'overview');
       return (overview as { queue_totals: { messages?: number } }).queue_totals.messages === 1;
     });
-    const listed = await follow('list_queues --all-vhosts name messages', restart('--yes', '--allow-message-loss'), { after: 'done' });
+    const listed = await follow('list_queues --all-vhosts name messages', restart('--yes', '--allow-message-loss'), {
+      after: 'done',
+    });
     expect(listed).toMatch(/^\/\ttransient\t/m);
   });
 

@@ -58,7 +58,7 @@ withLab('trixie', 'what a stop deletes', (lab) => {
     await type(`-n ${node} stop_app --allow-message-loss`);
     await type(`-n ${node} stop_app`);
     await type(`-n ${node} start_app`);
-    expect((await host(1).ctl("list_queues", "name", "messages")).stdout).toSatisfy(
+    expect((await host(1).ctl('list_queues', 'name', 'messages')).stdout).toSatisfy(
       (rows: string) => /durable\t0/.test(rows) && /kept\t50/.test(rows) && !/auto|transient/.test(rows),
     );
   });
@@ -76,7 +76,9 @@ withLab('trixie', 'what a stop deletes', (lab) => {
     const hook = `--hook-before "rabbitctl -n ${node} publish_message --routing-key durable --payload late"`;
     const late = await type(`restart-node ${node} --yes --state-timeout drain=5 ${hook}`, 75);
     expect(late).toMatch(/Paused in drain.*durable \(1 message; they are not persistent\)/);
-    await type('restart-node resume --accept --yes --state-timeout drain=600 --allow-lost-consumers --allow-silent-clients');
+    await type(
+      'restart-node resume --accept --yes --state-timeout drain=600 --allow-lost-consumers --allow-silent-clients',
+    );
   });
 
   test('dead letters that flow need their own override', async () => {
