@@ -23,6 +23,7 @@ export interface Backlog {
   /** `the queue is not durable`. */
   readonly reason: string;
   readonly hasConsumers: boolean;
+  readonly isAutoDelete: boolean;
 }
 
 /** A queue as the node that stops sees it. */
@@ -93,17 +94,23 @@ export async function findBacklogs(
   return found.toSorted((one, other) => (other.messages ?? 0) - (one.messages ?? 0));
 }
 
-export const backlogAdvice = ({ vhost, name }: Backlog): string =>
-  `Let consumers take these messages first, or move them to a quorum queue: ${commandToType('move-messages', [name], { vhost, to: 'QUORUM_QUEUE' })}`;
+export function backlogAdvice(backlogs: readonly Backlog[]): string {
+  // move-messages refuses an auto-delete queue.
+  const movable = backlogs.find(({ isAutoDelete }) => !isAutoDelete);
+  if (movable === undefined) return 'Let the consumers take these messages first.';
+  const move = commandToType('move-messages', [movable.name], { vhost: movable.vhost, to: 'QUORUM_QUEUE' });
+  return `Let consumers take these messages first, or move them to a quorum queue: ${move}`;
+}
 
 const keyOf = ({ vhost, name }: Pick<Backlog, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
 /** Returns the loss if messages that the queue had `earlier` are still waiting. */
 function backlogOf(queue: ExposedQueue, stop: Stop, earlier: ExposedQueue | undefined): Backlog | undefined {
-  const { vhost, name, counts } = queue;
+  const { vhost, name, counts, isAutoDelete } = queue;
   const loss = lossOf(queue, stop);
   if (loss === undefined) return undefined;
-  if (counts === undefined) return { vhost, name, messages: undefined, reason: loss.reason, hasConsumers: false };
+  const named = { vhost, name, isAutoDelete, reason: loss.reason };
+  if (counts === undefined) return { ...named, messages: undefined, hasConsumers: false };
   const { consumers, unacknowledged, received } = counts;
   const messages = counts.messages - (loss.keepsPersistent ? counts.persistent : 0);
   const arrived = Math.max(0, received - (earlier?.counts?.received ?? received));
@@ -111,9 +118,7 @@ function backlogOf(queue: ExposedQueue, stop: Stop, earlier: ExposedQueue | unde
   const isWaiting = counts.messages - arrived > Math.min(unacknowledged, consumers);
   // No client can declare a name that the server chose, so the one that has read this queue came back with another.
   const isAbandoned = name.startsWith('amq.gen-') && !queue.isDurable && consumers === 0 && received > counts.messages;
-  return messages > 0 && isWaiting && !isAbandoned
-    ? { vhost, name, messages, reason: loss.reason, hasConsumers: consumers > 0 }
-    : undefined;
+  return messages > 0 && isWaiting && !isAbandoned ? { ...named, messages, hasConsumers: consumers > 0 } : undefined;
 }
 
 function lossOf(queue: ExposedQueue, stop: Stop): { reason: string; keepsPersistent?: true } | undefined {

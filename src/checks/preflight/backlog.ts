@@ -66,8 +66,7 @@ export async function backlogBlockers(
 }
 
 function backlogBlocker(node: string, stop: Stop, backlogs: readonly Backlog[]): readonly RunFinding[] {
-  const [largest] = backlogs;
-  if (largest === undefined) return [];
+  if (backlogs.length === 0) return [];
   const list = joinTexts(
     backlogs,
     ({ vhost, name, messages, reason }) => `${queueName(vhost, name)} (${messagesText(messages)}; ${reason})`,
@@ -77,7 +76,7 @@ function backlogBlocker(node: string, stop: Stop, backlogs: readonly Backlog[]):
       level: 'blocker',
       node,
       problem: `its ${stop === 'drain' ? 'drain' : 'stop'} would delete waiting messages: ${list}`,
-      advice: backlogAdvice(largest),
+      advice: backlogAdvice(backlogs),
       objects: queueSubjects(backlogs),
       queues: backlogs.map(({ vhost, name, messages = null }) => ({ vhost, name, type: 'classic', messages })),
       override: 'message-loss',

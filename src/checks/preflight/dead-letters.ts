@@ -11,9 +11,9 @@ import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { isShortLived, queueSubjects } from '../finding.js';
 import { joinQueues } from '../queue-list.js';
-import { findDeadLetterFlows, mayLoseDeadLetters } from '../queues/dead-letter-flows.js';
 import { isUnreplicated } from '../survey/exposed-consumers.js';
 import { pendingMembers, sourceVersion } from '../survey/survey.js';
+import { findDeadLetterFlows, mayLoseDeadLetters } from './dead-letter-flows.js';
 import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
 
 interface Scope {

@@ -16,7 +16,7 @@ export async function stopSideEffects(
       signal,
       allowsStatistics: (error) => error instanceof NotPermitted,
     });
-    const avoid = backlogs[0] && backlogAdvice(backlogs[0]);
+    const avoid = backlogAdvice(backlogs);
     return backlogs.map(({ vhost, name, messages, reason }) => ({
       object: `queue "${name}" in virtual host "${vhost}"`,
       effect:

@@ -8,8 +8,8 @@ import { isAtLeastOnce } from '../../queues/quorum/settings.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { flowCounters, sampleQuery, samplesOf } from '../facts/flows.js';
+import { keepsDropping } from '../queues/queue-flow.js';
 import { queueKey } from '../survey/queue-copies.js';
-import { keepsDropping } from './queue-flow.js';
 
 /**
  * Returns those of `sources` that are dead-lettering now, and whose dead letters depend on one of the `disturbed` queues.
