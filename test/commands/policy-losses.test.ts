@@ -219,6 +219,13 @@ describe('without HTTP', () => {
     expect(judged).toMatchObject({ text: expect.stringContaining(cut), calls: 1, seen: [] });
   });
 
+  it('and with it, a node decides a pattern that only RabbitMQ can match', async () => {
+    const [args, answers] = [setting({ 'max-length': 5 }, 'new', '(?i)^OTHER'), world([])];
+    const node = `facts ${btoa('{"version":"4.2.5","policies":[],"operator-policies":[],"queues":[]}')}`;
+    expect((await judge(setPolicy, args, { answers })).text).toContain('only RabbitMQ can match');
+    expect((await judge(setPolicy, args, { answers, node })).losses).toEqual([]);
+  });
+
   it('an answer that cannot be read is no pass', async () => {
     expect((await judge(setPolicy, limit, { node: 'ok', httpError })).text).toContain('could not check');
   });

@@ -6,9 +6,10 @@ import { isServerError } from '../../cluster/fallback.js';
 import { operatorPolicyOf } from '../../definitions/document.js';
 import { factsFromNode, factsOverHttp, factsQuestion, type PolicyFacts } from '../../definitions/policy-facts.js';
 import { judgeByFacts, type PolicyWrite } from '../../definitions/policy-losses.js';
-import { CheckFailed, CliError, DataError, TimedOut } from '../../errors.js';
+import { asUnknown, CheckFailed, CliError, DataError, TimedOut } from '../../errors.js';
 import type { Loss } from '../../queues/loss.js';
 import { withoutMirroring, withQuorumQueueHint } from '../../queues/mirroring.js';
+import { patternMatches } from '../../queues/policies.js';
 import { lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { nearestPolicyKey, policyKeys } from '../../versions/refusals/accepted-keys.js';
@@ -38,13 +39,21 @@ export const policyLosses = async (context: WriteContext, writes: readonly Polic
   writes.length === 0 ? [] : judge(httpFacts(context), writes);
 
 /** For `sideEffects`. The policy is cleared if `write` has none, and its dead letter exchange is meant to go with it. */
-export function lossesOfWrite(context: WriteContext, write: PolicyWrite, httpError: unknown): Promise<readonly Loss[]> {
+export async function lossesOfWrite(
+  context: WriteContext,
+  write: PolicyWrite,
+  httpError: unknown,
+): Promise<readonly Loss[]> {
   const { vhost, name, policy } = write;
   const writes = [{ ...write, endsDeadLettering: policy === undefined }];
-  if (httpError === undefined) return policyLosses(context, writes);
   const pattern = erlangBinary(policy?.pattern ?? '(?!)');
   const expression = factsQuestion({ vhost: erlangBinary(vhost), name: erlangBinary(name), pattern });
-  return judgeOnNode(context, expression, httpError, async () => writes);
+  const onNode = () => judgeOnNode(context, expression, httpError, async () => writes);
+  if (httpError !== undefined) return onNode();
+  const losses = await policyLosses(context, writes);
+  // Only a node knows which queues a pattern such as (?i)orders leaves alone.
+  const isGuess = losses.length > 0 && patternMatches(policy?.pattern ?? '', '') === undefined;
+  return (isGuess && !context.settings.apiOnly.value && (await onNode().catch(asUnknown))) || losses;
 }
 
 type PolicyLine = Parameters<typeof parsePolicy>[0] & {
