@@ -1,5 +1,5 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { printJson } from '../../api/json.js';
-import { systemClock } from '../../async/clock.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import type { DefinedObjects } from '../../definitions/defined-objects.js';
 import { factsOverHttp } from '../../definitions/policy-facts.js';
@@ -20,7 +20,7 @@ export async function importedPolicyVerdicts(
   const writes = policyWritesOf({ objects });
   if (writes.length === 0) return [];
   try {
-    const fresh = { node: () => cluster.answering(), sleep: systemClock.sleep };
+    const fresh = { node: () => cluster.answering(), sleep };
     const facts = factsOverHttp(cluster.api, async () => (await cluster.version()).rabbitmq, fresh);
     const { losses } = await judgeByFacts(facts, writes);
     if (losses.length === 0) return [];
