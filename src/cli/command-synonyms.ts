@@ -141,7 +141,7 @@ const phrases: Readonly<Record<string, string>> = {
   'vhosts delete_multiple': 'delete_vhost --pattern',
   'vhosts enable_deletion_protection': 'enable_vhost_deletion_protection',
   'vhosts disable_deletion_protection': 'disable_vhost_deletion_protection',
-  'definitions export_from_vhost': 'export_definitions --only-vhost',
+  'definitions export_from_vhost': 'export_definitions -p',
   'definitions import_into_vhost': 'import_definitions',
   export: 'export_definitions',
   import: 'import_definitions',

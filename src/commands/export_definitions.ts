@@ -4,11 +4,11 @@ import { exportDefinitions } from '../api/definitions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
 import { selectionFlags, someOf } from '../cli/flags/queues.js';
+import { invokedTool } from '../cli/program.js';
 import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../cli/support/definitions-file.js';
 import type { Transformation } from '../definitions/transform.js';
 import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
-import { commandToType } from '../text/advice.js';
 import { plainVersion } from '../text/quantities.js';
 
 const transformations: readonly Transformation[] = [
@@ -34,7 +34,8 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override repeatable = true;
   static override args = { file: text('file to write on this machine; - is stdout') };
   static override flags = {
-    'only-vhost': rabbitctlOnly(option('export only this virtual host, without users and permissions')),
+    vhost: rabbitctlOnly(option('export only this virtual host, without users and permissions', 'p')),
+    'only-vhost': rabbitctlOnly(option('the same as -p')),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     sorted: rabbitctlOnly(flag('sort and indent, so that the same definitions give the same bytes, as for git')),
     transform: someOf('transformations to apply in this order', transformations),
@@ -56,7 +57,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
   static override examples = [
     'rabbitctl export_definitions backup.json',
     'rabbitctl export_definitions - | jq .queues',
-    'rabbitctl export_definitions shop.json --only-vhost shop --sorted',
+    'rabbitctl export_definitions shop.json -p shop --sorted',
     'rabbitctl export_definitions new-cluster.json --transform convert_to_quorum_queues --target-version 4.2.0',
   ];
 
@@ -65,8 +66,8 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     if (output !== undefined && format === 'erlang' && this.args.file === '-')
       throw new UsageError('--output cannot be combined with --format erlang', { hint: 'Omit one of them.' });
     const isBootFile = this.flags['boot-file'] !== undefined;
-    if (isBootFile && (transform ?? drop ?? only ?? this.#ignoredVhost) !== undefined)
-      throw new UsageError('--boot-file cannot be combined with --transform, --drop, --only-vhost or -p');
+    if (isBootFile && (transform ?? drop ?? this.#vhost) !== undefined)
+      throw new UsageError('--boot-file cannot be combined with --transform, --drop or -p');
     if (isBootFile && this.flags.sorted) throw new UsageError('--boot-file cannot be combined with --sorted');
     if (!isBootFile && this.flags['default-queue-type'].length > 0)
       throw new UsageError('--default-queue-type needs --boot-file');
@@ -74,22 +75,22 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
       throw new UsageError('--target-version and --drop need --transform');
     if (this.#ownOption !== undefined && format === 'erlang')
       throw new UsageError(`${this.#ownOption} needs --format json`);
-    if (only !== undefined && (this.#ignoredVhost ?? only) !== only)
+    if (only !== undefined && (this.flags.vhost ?? only) !== only)
       throw new UsageError('-p and --only-vhost name different virtual hosts', { hint: 'Omit -p.' });
     const directory = dirname(this.args.file);
     if (this.args.file !== '-' && !existsSync(directory)) throw new DataError(`Directory ${directory} does not exist`);
   }
 
-  /** Every command accepts -p, as in the node tool. */
-  get #ignoredVhost(): string | undefined {
-    return (this.flags as { readonly vhost?: string }).vhost;
+  /** The node tool ignores -p, and a script that calls it expects the whole cluster. */
+  get #vhost(): string | undefined {
+    return this.flags['only-vhost'] ?? (invokedTool() === undefined ? this.flags.vhost : undefined);
   }
 
   /** The given option for which rabbitctl rewrites the export. */
   get #ownOption(): string | undefined {
     if (this.flags['boot-file'] !== undefined) return '--boot-file';
     if (this.flags.transform !== undefined) return '--transform';
-    if (this.flags['only-vhost'] !== undefined) return '--only-vhost';
+    if (this.#vhost !== undefined) return this.flags['only-vhost'] === undefined ? '-p' : '--only-vhost';
     return this.flags.sorted ? '--sorted' : undefined;
   }
 
@@ -118,13 +119,6 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
 
   async run(): Promise<Result> {
     const { cluster, args, flags, signal, note } = this.context;
-    if (this.#ignoredVhost !== undefined && flags['only-vhost'] === undefined) {
-      const instead = commandToType('export_definitions', [args.file === '-' ? 'FILE' : args.file], {
-        'only-vhost': this.#ignoredVhost,
-      });
-      note('Warning: -p is ignored: this exports the whole cluster, with all users and their password hashes.');
-      note(`  To export one virtual host: ${instead}`);
-    }
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
     let chunks = exportDefinitions(cluster.api, undefined, { signal });
     if (flags['boot-file'] !== undefined) {
@@ -133,21 +127,36 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
         targetVersion: flags['target-version'],
         queueTypes: new Map(flags['default-queue-type']),
       });
-    } else if ((flags.transform ?? flags['only-vhost']) !== undefined) {
+    } else if ((flags.transform ?? this.#vhost) !== undefined) {
       const { transformExport } = await import('../definitions/transform.js');
       chunks = transformExport(chunks, {
         names: flags.transform ?? [],
-        vhost: flags['only-vhost'],
+        vhost: this.#vhost,
         targetVersion: flags['target-version'],
         drop: flags.drop,
         note,
       });
     }
+    chunks = notingVoidValues(chunks, note);
     if (flags.sorted) chunks = (await import('../definitions/sorted-export.js')).sortedExport(chunks);
     if (args.file === '-') return { kind: 'bytes', chunks };
     await writeFileAtomically(args.file, chunks);
     return nothing;
   }
+}
+
+/** Passes the export on, and warns if an argument has the text that RabbitMQ writes for a void value. */
+async function* notingVoidValues(chunks: AsyncIterable<Uint8Array>, note: (line: string) => void) {
+  let [text, isFound] = ['', false];
+  for await (const chunk of chunks) {
+    text = text.slice(-2000) + Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString('latin1');
+    isFound ||= text.includes(':"undefined"') && /"arguments":\{(?:[^{}]*,)?"(?!x-)[^"]*":"undefined"/.test(text);
+    yield chunk;
+  }
+  if (isFound)
+    note(
+      'Warning: an argument in the export has the text "undefined", which is how RabbitMQ writes a header binding without a value (AMQP void). No import can declare such a binding: create it again with an AMQP client.',
+    );
 }
 
 /** Produces the node tool's file content as Base64: the tool crashes if it writes binary data to stdout. */

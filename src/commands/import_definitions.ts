@@ -3,9 +3,11 @@ import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { invokedTool } from '../cli/program.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
 import { policyLosses, unreadPolicies } from '../cli/support/policy-writes.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
+import { importLosses } from '../definitions/import-losses.js';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
 import { JsonSyntaxError } from '../definitions/json-scanner.js';
 import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.js';
@@ -17,11 +19,13 @@ import {
   requireDefinitions,
   unknownNameWarnings,
 } from '../definitions/read-definitions.js';
-import { describeCopiedLinks, describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.js';
+import { describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.js';
+import { vhostPartOf } from '../definitions/vhost-export.js';
 import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import type { Loss } from '../queues/loss.js';
 import { withQuorumQueueHint } from '../queues/mirroring.js';
 import { EncodingError } from '../text/text-input.js';
 import { hasFeature } from '../versions/capabilities.js';
@@ -30,14 +34,14 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
   static override readonly section = 'definitions';
   static override summary = 'Imports definitions from a file, or from stdin';
   static override description =
-    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. An imported policy also applies to existing queues, and can drop their messages. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone. --dry-run shows what would change, and `export_definitions` saves the present state.';
+    'Adds objects, and overwrites users, permissions, policies and parameters of the same name. It stops before the import if a policy would drop messages of existing queues, or if a new shovel or upstream would take messages from elsewhere. From RabbitMQ 4.3.9 and 4.4.2, a changed permission closes the connections of its user to that virtual host. A failed import is not undone. --dry-run shows what would change, and `export_definitions` saves the present state.';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'administrator' };
   static override mayEndLogin = true;
   static override args = { file: optional(text('local file, optionally gzipped; stdin if - or omitted')) };
   static override flags = {
     vhost: rabbitctlOnly(
-      option('target for the export of one virtual host; defaults to the one that the file names', 'p'),
+      option('import only into this virtual host: the export of one virtual host, or its part of a larger file', 'p'),
     ),
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
@@ -93,11 +97,12 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
     const { api } = cluster;
-    if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) await this.checkCopy(parsed, placed.vhost);
+    if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) {
+      const keptType = await describeKeptQueueType(api, parsed, placed.vhost);
+      if (keptType !== undefined) note(`Warning: ${keptType}`);
+    }
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
-    await this.context.acceptSideEffects(async () =>
-      placed === undefined ? unreadPolicies(rabbitmq) : policyLosses(this.context, policyWritesOf(placed)),
-    );
+    await this.context.acceptSideEffects(async () => (placed ? this.losses(placed) : unreadPolicies(rabbitmq)));
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.js');
@@ -141,39 +146,38 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     return this.flags.verify || this.flags['prune-bindings'];
   }
 
-  private async open(file: string | undefined): ReturnType<typeof openDefinitions> {
-    const { flags, stdin } = this.context;
-    const opened = await openDefinitions(file, stdin, flags.format);
-    if (!flags['omit-links']) return opened;
-    if (opened.parsed instanceof JsonSyntaxError) throw deserialiseError(opened.parsed.hint);
-    const source = withoutLinks(opened.source);
-    const { objects } = await loadDefinitions(source);
-    return { source, parsed: { ...opened.parsed, objects } };
+  private async losses(placed: PlacedDefinitions): Promise<readonly Loss[]> {
+    const { context } = this;
+    const found = [policyLosses(context, policyWritesOf(placed)), importLosses(context.cluster, placed.objects)];
+    return (await Promise.all(found)).flat();
   }
 
-  /** A script gets only the warnings. */
-  private async checkCopy(file: DefinitionsFile, target: string): Promise<void> {
-    const { cluster, flags, interactive, note, confirm } = this.context;
-    const keptType = await describeKeptQueueType(cluster.api, file, target);
-    if (keptType !== undefined) note(`Warning: ${keptType}`);
-    const links = describeCopiedLinks(file, target);
-    if (links === undefined) return;
-    note(`Warning: ${links}`);
-    if (interactive && !flags['dry-run'] && !(await confirm('Import the file with them?')))
-      throw new UsageError('not confirmed, so nothing was imported');
+  /** Reads the file, without what -p and --omit-links leave out. */
+  private async open(file: string | undefined): ReturnType<typeof openDefinitions> {
+    const { flags, stdin, note } = this.context;
+    const opened = await openDefinitions(file, stdin, flags.format);
+    // The node tool ignores -p.
+    const only = invokedTool() === undefined ? flags.vhost : undefined;
+    if (!flags['omit-links'] && only === undefined) return opened;
+    const { parsed } = opened;
+    if (parsed instanceof JsonSyntaxError) throw deserialiseError(parsed.hint);
+    let { source } = opened;
+    if (only !== undefined && parsed.content === 'cluster') {
+      source = await vhostPartOf(source, only);
+      note(visible(`-p leaves out users, permissions, global parameters and all virtual hosts but "${only}".`));
+    }
+    if (flags['omit-links']) source = withoutLinks(source);
+    if (source === opened.source) return opened;
+    const { objects, content, vhost } = await loadDefinitions(source);
+    return { source, parsed: { ...parsed, objects, ...(only !== undefined && { content, vhost }) } };
   }
 
   /** Like rabbitmqctl, a plain import leaves the judgement of the text to the server. Undefined for invalid JSON. */
   private place(parsed: DefinitionsFile | JsonSyntaxError): PlacedDefinitions | undefined {
     const { flags, note } = this.context;
     const isPlain = !flags['dry-run'] && !this.verifies;
-    const warnOfIgnoredVhost = () => {
-      if (flags.vhost !== undefined)
-        note('Warning: -p is ignored: every object of this file goes into the virtual host that it names.');
-    };
     if (parsed instanceof JsonSyntaxError) {
       if (!isPlain) throw deserialiseError(parsed.hint);
-      warnOfIgnoredVhost();
       return undefined;
     }
     for (const line of unknownNameWarnings(parsed)) note(line);
@@ -188,7 +192,6 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         },
       );
     }
-    if (parsed.content === 'cluster' && parsed.vhost !== flags.vhost) warnOfIgnoredVhost();
     const placed = placeDefinitions(parsed, flags.vhost);
     if (
       placed.vhost !== undefined &&

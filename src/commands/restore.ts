@@ -30,6 +30,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
     definitions: rabbitctlOnly(flag('import the definitions into a running cluster')),
     configuration: rabbitctlOnly(flag("write each node's configuration files; they apply at its next start")),
     data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped, and make their cookies equal")),
+    'omit-links': rabbitctlOnly(flag('with --definitions: omit shovels and federation upstreams, as for a test copy')),
     nodes: rollingFlags.nodes,
     ...runFlags,
     ...timeoutFlag(restoreSpec),

@@ -14,7 +14,6 @@ export interface PlacedDefinitions {
 /** Decides where an import puts the objects. `requested` is the value of -p. Throws UsageError, DataError. */
 export function placeDefinitions(file: DefinitionsFile, requested?: string): PlacedDefinitions {
   const { content, objects } = file;
-  // As in rabbitmqctl, -p has no effect on the definitions of a cluster.
   if (content !== 'vhost') return { objects };
   const vhost = requested ?? file.vhost;
   if (vhost === undefined) throw unnamedVhost(file);
@@ -57,5 +56,5 @@ const unnamedVhost = ({ name }: DefinitionsFile): DataError =>
 /** The error of a dry run and an import for the export of a virtual host that the cluster lacks. */
 export const missingTargetVhost = (vhost: string): DataError =>
   new DataError(`Virtual host '${visible(vhost)}' does not exist`, {
-    hint: `The file holds the objects of one virtual host. Select another one with -p, or create it: ${commandToType('add_vhost', [vhost])}`,
+    hint: `The import goes into one virtual host. Select another one with -p, or create it: ${commandToType('add_vhost', [vhost])}`,
   });

@@ -1,8 +1,10 @@
+import { unescape as percentDecode } from 'node:querystring';
 import { text } from 'node:stream/consumers';
 import type { Fields } from '../api/definitions.js';
 import { parseJson, printJson } from '../api/json.js';
 import { asRecord } from '../api/shapes.js';
 import { visible } from '../format/visible.js';
+import { hideInUri } from '../text/hide-secrets.js';
 import { features, hasFeature } from '../versions/capabilities.js';
 import { findRefusals } from '../versions/refusals/refusals.js';
 import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
@@ -82,7 +84,7 @@ function prepareForMigration(document: Fields, target: ExportTarget): Fields {
   return { ...converted, queues };
 }
 
-/** Users get numbers and no password. Permissions follow, also if an earlier transformation removed the users. */
+/** Users get numbers and no password. Permissions and URIs follow, also if an earlier transformation removed the users. */
 function obfuscateUsernames(document: Fields): Fields {
   const aliases = new Map<unknown, string>();
   const aliasOf = (name: unknown) => {
@@ -90,11 +92,23 @@ function obfuscateUsernames(document: Fields): Fields {
     return aliases.get(name);
   };
   const renamed = (permission: Fields) => ({ ...permission, user: aliasOf(permission.user) });
+  const withoutLogins = (value: unknown, key?: string): unknown => {
+    if (Array.isArray(value)) return value.map((item) => withoutLogins(item));
+    if (typeof value === 'object' && value?.constructor === Object)
+      return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, withoutLogins(item, name)]));
+    if (typeof value !== 'string') return value;
+    if (key === 'user_id') return aliasOf(value);
+    if (!/^[a-z][\w+.-]*:\/\//i.test(value)) return value;
+    const login = /(?<=^[^/]*\/\/)(?:([^:]*):\*{3}@?|(.*)@)/s;
+    return hideInUri(value).replace(login, (_, user, alone) => `${aliasOf(percentDecode(user ?? alone))}@`);
+  };
   return {
     ...document,
     users: listOf(document, 'users').map((user) => ({ ...user, name: aliasOf(user.name), password_hash: '' })),
     permissions: listOf(document, 'permissions').map(renamed),
     topic_permissions: listOf(document, 'topic_permissions').map(renamed),
+    parameters: withoutLogins(listOf(document, 'parameters')),
+    global_parameters: withoutLogins(listOf(document, 'global_parameters')),
   };
 }
 

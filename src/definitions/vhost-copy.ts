@@ -1,44 +1,13 @@
-// What an operator must know before the export of one virtual host goes into another one.
+// Definitions as a copy for another virtual host or cluster.
 
-import { type Fields, rewriteList } from '../api/definitions.js';
+import { rewriteList } from '../api/definitions.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
 import { listVhosts } from '../api/vhosts.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
 import { utf8Chunks } from '../text/text-input.js';
 import { kindSpecs } from './document.js';
 import type { DefinitionsFile, DefinitionsSource } from './read-definitions.js';
-
-/** Names the shovels and upstreams of a file that goes into a virtual host of another name. Undefined if it has none. */
-export function describeCopiedLinks(file: DefinitionsFile, target: string): string | undefined {
-  if (file.vhost === target) return undefined;
-  const lines = [...file.objects.ofKind('parameters')].flatMap(({ record }) => describeLink(record) ?? []);
-  if (lines.length === 0) return undefined;
-  return [
-    `the copies in "${target}" keep their URIs, so they consume from the same sources as the originals:`,
-    ...lines.map((line) => `  ${line}`),
-    'Add --omit-links to import the file without shovels and upstreams.',
-  ]
-    .map(visible)
-    .join('\n');
-}
-
-function describeLink({ component, name, value }: Fields): string | undefined {
-  const fields = asRecord(value);
-  if (component === 'federation-upstream') return `upstream "${name}" reads from ${addresses(fields.uri)}`;
-  if (component !== 'shovel') return undefined;
-  const kind = ['queue', 'exchange', 'address'].find((one) => fields[`src-${one}`] !== undefined);
-  const source = kind === undefined ? '' : `${kind} "${fields[`src-${kind}`]}" `;
-  return `shovel "${name}" reads ${source}from ${addresses(fields['src-uri'])}`;
-}
-
-/** Omits the login and the query, which can both have a password. */
-const addresses = (uris: unknown): string =>
-  [uris]
-    .flat()
-    .map((uri) => /^(amqps?:\/\/)(?:[^?]*@)?([^?@]*)(?:\?[^@]*)?$/.exec(String(uri))?.slice(1).join('') ?? 'its URI')
-    .join(', ');
 
 const linkComponents: readonly unknown[] = ['shovel', 'federation-upstream', 'federation-upstream-set'];
 

@@ -1,9 +1,14 @@
 // The server has its own export of one virtual host, but that names no virtual host in 3.x, and has none of the
 // corrections of export-fallback.ts. So this one is cut from the export of the cluster, in the server's format.
 import type { Fields } from '../api/definitions.js';
+import { parseJson, printJson } from '../api/json.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { asRecord } from '../api/shapes.js';
+import { DataError } from '../errors.js';
+import { visible } from '../format/visible.js';
+import { decodeText } from '../text/text-input.js';
 import { listOf, vhostKinds, withoutKeys } from './document.js';
+import { collectBytes, type DefinitionsSource, textSource } from './read-definitions.js';
 
 /** Reduces the export of a cluster to one virtual host, which its objects still name. Throws DataError if it is missing. */
 export function selectVhost(document: Fields, vhost: string): Fields {
@@ -11,6 +16,20 @@ export function selectVhost(document: Fields, vhost: string): Fields {
   if (vhosts.length === 0) throw noSuchVhost(vhost)();
   const lists = vhostKinds.map((kind) => [kind, listOf(document, kind).filter((object) => object.vhost === vhost)]);
   return { ...versionsOf(document), vhosts, ...Object.fromEntries(lists) };
+}
+
+/** Cuts the export of one virtual host from a file for a cluster, in valid JSON. Throws DataError if it has nothing of it. */
+export async function vhostPartOf(source: DefinitionsSource, vhost: string): Promise<DefinitionsSource> {
+  const whole = asRecord(parseJson(decodeText(await collectBytes(source), source)));
+  // A file that was written by hand need not list its virtual hosts, or name one in each object.
+  const lists = vhostKinds.map((kind) => [kind, listOf(whole, kind).map((object) => ({ vhost, ...object }))]);
+  const listed = listOf(whole, 'vhosts').find(({ name }) => name === vhost);
+  const part = selectVhost({ ...whole, ...Object.fromEntries(lists), vhosts: [listed ?? { name: vhost }] }, vhost);
+  if (listed === undefined && vhostKinds.every((kind) => listOf(part, kind).length === 0))
+    throw new DataError(`${source.name} has nothing of the virtual host '${visible(vhost)}', so nothing was imported`, {
+      hint: 'Correct -p, or omit it to import the whole file. Only a file of export_definitions -p can go into a virtual host of another name.',
+    });
+  return textSource(source.name, printJson(asVhostExport(part)));
 }
 
 /** Turns the result of `selectVhost` into a file that can be imported into any virtual host. */

@@ -95,17 +95,6 @@ it.each([
 });
 
 describe('a plain import', () => {
-  it.each([whole, '{"vhosts":[],}'])('of a whole cluster ignores -p with a warning (%#)', async (content) => {
-    const { error, notes } = await importing(
-      saved('1.json', content),
-      { vhost: 'shop' },
-      {
-        answers: { ...posting(undefined).answers, 'GET vhosts': whole.vhosts, 'GET definitions': [text] },
-      },
-    );
-    expect([error, notes[0]]).toEqual([undefined, expect.stringContaining('-p is ignored')]);
-  });
-
   it('warns about JSON that contains no definitions', async () => {
     const { error, notes } = await importing(saved('other.json', { name: 'app' }), { vhost: '/' }, posting(undefined));
     expect([error, notes]).toEqual([undefined, [expect.stringContaining('has no valid definitions')]]);

@@ -18,7 +18,7 @@ import { api, serve } from '../api/servers.js';
 import { instanceOf, runCommand } from './fakes.js';
 
 const chunks = ['{"users":', '[]}'];
-const flags = { format: 'json' };
+const flags = { format: 'json', vhost: undefined };
 let place = '';
 let file = '';
 beforeEach(() => {

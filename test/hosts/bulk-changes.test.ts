@@ -132,17 +132,13 @@ function describeChanges(lab: () => Lab): void {
     await http('PUT', at('vhost-limits', shop, 'max-queues'), { value: 99 });
     await declare(other, 'elsewhere');
     const file = join(operator.home, 'shop.json');
-    expect(await operator.run('export_definitions', file, '--only-vhost', shop)).toMatchObject({ code: 0, stderr: '' });
+    expect(await operator.run('export_definitions', file, '-p', shop)).toMatchObject({ code: 0, stderr: '' });
     expect(readFileSync(file, 'utf8')).not.toMatch(/password|elsewhere|bulk-b|"vhost"/);
     expect(await operator.run('diff-definitions', file)).toMatchObject({ code: 0 });
     expect(await operator.run('import_definitions', file, '-p', copy, '--verify')).toMatchObject({ code: 0 });
     expect(await names(at('queues', copy))).toEqual(['orders', 'orders-raft']);
     expect(await names(at('operator-policies', copy))).toEqual(['bulk-a']);
     expect(await http('GET', `${at('bindings', copy)}/e/inner/q/orders`)).toHaveLength(1);
-    expect(await operator.run('export_definitions', '-p', shop, '-')).toMatchObject({
-      ...{ code: 0, stdout: expect.stringContaining('password_hash') },
-      stderr: expect.stringContaining(`export_definitions --only-vhost '${shop}' FILE`),
-    });
   });
 
   test('queues are purged and deleted by pattern, apart from those that must stay', async ({ onTestFinished }) => {

@@ -5,6 +5,7 @@ import { getFullOverview, putClusterName } from '../../api/overview.js';
 import { isFound } from '../../api/refusals.js';
 import { getCurrentUser, getUser, withPassword } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
+import { importedLinkVerdicts } from '../../checks/preflight/imported-links.js';
 import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
 import { uncheckedBlocker, type Verdict, warning } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -23,6 +24,7 @@ import { applyOverrides } from '../../runs/preflight/preflight.js';
 import { installsFirstNode } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { verify } from '../../runs/steps/verify.js';
+import { commandToType } from '../../text/advice.js';
 import { addNode } from '../add-node/procedure.js';
 import type { CreationOptions, CreationPlan } from './options.js';
 import {
@@ -85,11 +87,13 @@ export const createCluster: Procedure<CreationPlan> = {
 async function checkImport(cluster: Cluster, options: CreationOptions): Promise<readonly Verdict[]> {
   const { definitions: file = '' } = options;
   const { objects, unknownNames = [] } = parseDefinitions(printJson(await readDefinitions(file)), file);
+  const omitting = `To leave out shovels and upstreams, create the cluster without --definitions. Then: ${commandToType('import_definitions', [file], { 'omit-links': true })}`;
   return [
     ...describeUnknownNames(file, unknownNames).map((problem) => ({ check: 'definitions', ...warning(problem) })),
     ...(await checkLockout(cluster, options)),
     // The first node keeps its queues.
     ...(cluster.awaitsInstall ? [] : await importedPolicyVerdicts(cluster, objects)),
+    ...(await importedLinkVerdicts(cluster, objects, omitting)),
   ];
 }
 

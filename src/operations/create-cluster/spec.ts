@@ -25,7 +25,7 @@ export const createClusterSpec: NodeOperationSpec<CreationPlan, CreationFlags> =
   ],
   overrides: {
     ...joinOverrides,
-    'message-loss': 'import --definitions even if their policies remove messages from existing queues',
+    'message-loss': 'import --definitions even if their policies, links or bindings cost messages',
   },
   localFiles: ['definitions', 'adminPasswordFile', 'guestPasswordFile'],
   lock: { ...clusterLock, open: (run) => lockOnceInstalled(clusterLock.open(run), run.cluster) },

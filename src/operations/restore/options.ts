@@ -7,11 +7,13 @@ import type { Plan } from '../../runs/records/plan.js';
 /** A part of a backup. */
 export type RestorePart = 'definitions' | 'configuration' | 'data';
 
-export type RestoreFlags = OperationFlags & Partial<Readonly<Record<RestorePart, boolean>>>;
+export type RestoreFlags = OperationFlags & Partial<Readonly<Record<RestorePart | 'omit-links', boolean>>>;
 
 export interface RestoreOptions extends RunOptions {
   /** The parts to restore from `backupDir`. */
   readonly restores?: readonly RestorePart[];
+  /** The definitions are imported without shovels and upstreams. */
+  readonly omitLinks?: true;
 }
 
 export interface RestorePlan extends Plan {
@@ -36,7 +38,10 @@ export function restoreOptionsOf(flags: RestoreFlags, [directory = '']: readonly
     );
   if (flags.nodes !== undefined && !restores.includes('configuration'))
     throw new UsageError('--nodes needs --configuration: definitions apply to the whole cluster');
-  return { ...runOptionsOf('restore', flags), backupDir: resolve(directory), restores };
+  if (flags['omit-links'] && !restores.includes('definitions'))
+    throw new UsageError('--omit-links needs --definitions');
+  const omitted = flags['omit-links'] && { omitLinks: true as const };
+  return { ...runOptionsOf('restore', flags), backupDir: resolve(directory), restores, ...omitted };
 }
 
 export const hasPart = ({ restores = [] }: RestoreOptions, part: RestorePart): boolean => restores.includes(part);

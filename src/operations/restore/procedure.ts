@@ -45,7 +45,7 @@ export const restore: Procedure<RestorePlan> = {
     if (restores.includes('definitions') && !isDamaged) {
       const { preview, verdicts: found } = await planRestoreImport(
         cluster,
-        await readBackupDefinitions(backupDir, manifest),
+        await readBackupDefinitions(backupDir, manifest, options),
       );
       details.push(...importPreviewLines(preview));
       verdicts.push(...found, ...definitionVerdicts(preview), ...(await lockoutVerdicts(cluster, preview)));
@@ -161,7 +161,7 @@ async function verifyRestored(engine: Engine<RestorePlan>): Promise<void> {
   if (!restores.includes('definitions')) return;
   const preview = await previewRestoreImport(
     engine.cluster,
-    await readBackupDefinitions(backupDir, await readManifest(backupDir)),
+    await readBackupDefinitions(backupDir, await readManifest(backupDir), engine.plan.options),
   );
   if (!isImported(preview)) {
     const differing = [...preview.added.first(5), ...preview.changed.first(5).map(({ object }) => object)];

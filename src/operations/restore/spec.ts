@@ -13,7 +13,7 @@ export const restoreSpec: OperationSpec<RestorePlan, RestoreFlags> = {
   states: ['export', 'gate', 'stop', 'sync-cookie', ...restoreStates, 'verify', 'release'],
   overrides: {
     'version-skew': 'write configuration for a different RabbitMQ series, or data for an older patch release',
-    'message-loss': 'import the definitions even if their policies remove messages from existing queues',
+    'message-loss': 'import the definitions even if their policies, links or bindings cost messages',
     ...allowing('missing-files'),
     ...nodeOverrides,
   },

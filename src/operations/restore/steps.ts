@@ -39,7 +39,12 @@ export async function readRestoreFacts(context: NodeContext): Promise<RestoreFac
   return {
     imported:
       !isImporter(context) ||
-      isImported(await previewRestoreImport(engine.cluster, await readBackupDefinitions(backupDir, manifest))),
+      isImported(
+        await previewRestoreImport(
+          engine.cluster,
+          await readBackupDefinitions(backupDir, manifest, engine.plan.options),
+        ),
+      ),
     changedFiles: await readChangedFiles(context),
   };
 }
@@ -74,7 +79,7 @@ function importStep(): Step<RestoreFacts> {
     isDone: ({ imported }) => imported,
     perform: async ({ engine, timeout }) => {
       const { backupDir = '' } = engine.plan.options;
-      const definitions = await readBackupDefinitions(backupDir, await readManifest(backupDir));
+      const definitions = await readBackupDefinitions(backupDir, await readManifest(backupDir), engine.plan.options);
       await demandHarmlessPolicies(engine, definitions.objects);
       const warn = (message: string) => engine.emit({ event: 'warning', message });
       const importOptions = {

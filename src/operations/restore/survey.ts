@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasVoidValue } from '../../api/topology.js';
 import { getCurrentUser } from '../../api/users.js';
+import { importedLinkVerdicts } from '../../checks/preflight/imported-links.js';
 import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
@@ -23,6 +22,7 @@ import {
   loadDefinitions,
   requireDefinitions,
 } from '../../definitions/read-definitions.js';
+import { withoutLinks } from '../../definitions/vhost-copy.js';
 import { CliError } from '../../errors.js';
 import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
 import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
@@ -103,7 +103,11 @@ export interface BackupDefinitions extends PlacedDefinitions {
 }
 
 /** The definitions of a backup, without an open migration and the exchanges of federation links. Throws DataError, FileError. */
-export async function readBackupDefinitions(directory: string, { definitions }: Manifest): Promise<BackupDefinitions> {
+export async function readBackupDefinitions(
+  directory: string,
+  { definitions }: Manifest,
+  options?: RestoreOptions,
+): Promise<BackupDefinitions> {
   const read = async (source: DefinitionsSource) => ({
     source,
     ...placeDefinitions(requireDefinitions(await loadDefinitions(source, readOptions))),
@@ -111,7 +115,8 @@ export async function readBackupDefinitions(directory: string, { definitions }: 
   const whole = await read(await fileSource(join(directory, definitions.path)));
   const linkless = hasLinkExchanges(whole.objects) ? withoutLinkExchanges(whole.source) : whole.source;
   const omitsMigration = hasMigration(whole.objects);
-  const source = omitsMigration ? withoutMigration(linkless) : linkless;
+  const lasting = omitsMigration ? withoutMigration(linkless) : linkless;
+  const source = options?.omitLinks ? withoutLinks(lasting) : lasting;
   return { ...(source === whole.source ? whole : await read(source)), omitsMigration };
 }
 
@@ -131,12 +136,6 @@ export async function planRestoreImport(
   const current = await fetchImportTarget(cluster.api, objects, {}, readOptions);
   const obstacles = findObstacles(current, objects, await fetchBroker(cluster.api, (await cluster.version()).rabbitmq));
   const preview = previewWithoutLinks(current, objects);
-  const voidBindings = preview.added
-    .filter(({ kind, record }) => kind === 'bindings' && hasVoidValue(asRecord(record.arguments)))
-    .map(
-      (binding) =>
-        `${objectText(binding)} gets an argument with the text "undefined". If the original argument had no value (AMQP void), create the binding again with an AMQP client`,
-    );
   const warnings = (['refused', 'skipped'] as const)
     .flatMap((effect) =>
       firstLines(
@@ -144,14 +143,14 @@ export async function planRestoreImport(
         20,
       ),
     )
-    .concat(firstLines(voidBindings, 20))
     .concat(
       omitsMigration
         ? 'the backup was taken during migrate-queues: the record and the temporary objects of that migration are not restored'
         : [],
     )
     .map((problem): Verdict => ({ check: 'definitions', level: 'warning', problem }));
-  return { preview, verdicts: [...warnings, ...(await importedPolicyVerdicts(cluster, objects))] };
+  const losses = await Promise.all([importedPolicyVerdicts(cluster, objects), importedLinkVerdicts(cluster, objects)]);
+  return { preview, verdicts: [...warnings, ...losses.flat()] };
 }
 
 /** True if nothing is left to import. */

@@ -123,7 +123,7 @@ const options = object({
   ...each(number, 'canary soak parallel_stage'),
   ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
   ...each(object({ argv: texts, where: text }), 'hook_before hook_after hook_switch'),
-  ...each(boolean, 'drain_queues keep_connections by_engine'),
+  ...each(boolean, 'drain_queues keep_connections by_engine omit_links'),
   via: prepared(texts, (via) => (via === 'auto' ? [via] : via)),
   ...each(boolean, 'migrate_queues measure details'),
   conversion,

@@ -157,9 +157,9 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     });
     await scene.ask('PUT', 'policies/live/fed', { pattern: '^none$', definition: { 'federation-upstream': 'far' } });
     await scene.operator.run('export_definitions', scene.file('live.json'), '--only-vhost', 'live');
-    const said = await ends(0, 'import_definitions @live.json --dry-run');
-    expect(said).toContain('shovel "ferry" reads queue "out" from amqp:///live');
-    expect(said).toContain('upstream "far" reads from amqp://localhost/far');
+    const said = await ends(69, 'import_definitions @live.json --dry-run');
+    expect(said).toMatch(/shovel "ferry".*from queue "out" at amqp:\/\/\/live/);
+    expect(said).toMatch(/upstream "far".*from amqp:\/\/localhost\/far/);
     expect(await scene.operator.shell(`"$@" ${/To set it: rabbitctl (.*)/.exec(said)?.[1]}`)).toMatchObject({
       code: 0,
     });
