@@ -164,7 +164,8 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     let { source } = opened;
     if (only !== undefined && parsed.content === 'cluster') {
       source = await vhostPartOf(source, only);
-      note(visible(`-p leaves out users, permissions, global parameters and all virtual hosts but "${only}".`));
+      if (parsed.vhost !== only)
+        note(visible(`-p leaves out users, permissions, global parameters and all virtual hosts but "${only}".`));
     }
     if (flags['omit-links']) source = withoutLinks(source);
     if (source === opened.source) return opened;
