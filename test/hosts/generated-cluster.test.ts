@@ -19,6 +19,7 @@ const queue = (name: string, type: string) => ({
   arguments: { 'x-queue-type': type },
 });
 const definitions = {
+  users: [{ name: 'former', tags: [], password_hash: '' }],
   vhosts: [{ name: 'shop' }],
   queues: [queue('audit', 'stream'), queue('orders', 'quorum')],
   bindings: [
@@ -84,6 +85,13 @@ describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, t
     expect(await answer('list_bindings', '-p', 'shop')).toMatch(/amq\.topic\texchange\torders/);
     // Without systemd, Podman does not schedule health checks.
     expect(await engine.docker('healthcheck', 'run', 'mq2')).toMatchObject({ code: 0 });
+  });
+
+  test('a restart does not import a deleted user again', async () => {
+    await answer('delete_user', 'former');
+    await compose('restart', 'mq3');
+    await becomesHealthy();
+    expect(await answer('list_users')).not.toContain('former');
   });
 
   test('doctor finds no fault and warns of nothing', async () => {

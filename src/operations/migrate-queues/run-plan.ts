@@ -179,7 +179,7 @@ export async function linkVerdicts(cluster: Cluster, vhost: string, into?: strin
           'links',
           'warning',
           ofKind(/^federation-upstream$/),
-          'federation links are disconnected while their queues are emptied and replaced. Messages for a federated exchange can be lost meanwhile, unless the cluster has a name and the upstream has "resource-cleanup-mode": "never". Those that wait upstream can overtake older ones or arrive twice. Upstreams',
+          'federation links are disconnected while their queues are emptied and replaced. Their messages wait upstream meanwhile, and can overtake older ones or arrive twice. Upstreams',
         ),
       ]
     : about(

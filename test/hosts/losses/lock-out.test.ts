@@ -4,14 +4,15 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { installMissing } from '../../lab/debian-packages.js';
 import { until } from '../../lab/until.js';
 import { withOwnLab } from '../../lab/with-own-lab.js';
 import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from '../migration/scene.js';
 
-withOwnLab({ suite: '4.2', hosts: 3, prefix: 'ulock' }, 'the downtime of a virtual host', (lab) => {
+withOwnLab({ suite: '4.2', hosts: 1, prefix: 'ulock' }, 'the downtime of a virtual host', (lab) => {
   let scene: Scene;
   beforeAll(async () => {
-    await lab().formCluster();
+    await installMissing(['python3-qpid-proton'], () => {});
     await enablePlugins(lab());
   });
   beforeEach(async () => {

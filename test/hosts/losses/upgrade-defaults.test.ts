@@ -43,7 +43,7 @@ withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ukeep' }, 'an upgrade to 4.2', (l
       const line = ['--to', '4.2.5', '--skip-trial', '--feature-flags', 'leave', ...more];
       const plan = async () => outputOf('plan', await operator.run('rolling-upgrade', 'plan', ...line));
       await until('the plan to pass', plan, { seconds: 180, every: 3000 });
-      return outputOf('upgrade', await operator.run('rolling-upgrade', ...line, '--yes'));
+      return outputOf('upgrade', await operator.shell(`"$@" rolling-upgrade ${line.join(' ')} --yes`, 1200));
     };
 
     await expectAsBefore();
