@@ -51,7 +51,7 @@ async function askBothSides(source: Side, openCluster: OpenCluster, isCurrent: b
     if (allowsUnreachedNode(engine)) return undefined;
     throw refusal(
       `${to} accepts clients in ${vhost}, but has neither the record of this run nor the messages that have moved`,
-      `Either the move has finished and consumers have taken the messages, or ${to} has lost its data and got its definitions again.\nIf the move has finished, end the run, which leaves ${to} serving and ${from} closed: ${resume}`,
+      `Either the move has finished and consumers have taken the messages, or ${to} has lost its data and got its definitions again.\nTo end the run as a finished move, which leaves ${to} serving and ${from} closed: ${resume}`,
       {
         override: 'unreached-node',
         findings: [],

@@ -24,7 +24,7 @@ function abort(messages: number, overrides: readonly string[] = []) {
   const api = fakeApi({
     'GET nodes': [{ name: 'rabbit@green' }],
     'GET vhosts/shop': { name: 'shop' },
-    'GET vhost-limits/shop': [],
+    'GET vhost-limits': [],
     'GET queues/shop': [{ name: 'orders', type: 'classic', state: 'running', messages }],
   });
   const engine = { plan: { options: { overrides } }, commands: () => ({ resume: 'resume' }) };
