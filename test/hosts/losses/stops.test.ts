@@ -1,6 +1,9 @@
 // Each case shows that a stop is refused, and what it really deletes once the loss is accepted.
+
 import { type ConfirmChannel, connect } from 'amqplib';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { quoteWords } from '../../../src/text/quote.js';
+import { programArgv } from '../../helpers/program.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import { until } from '../../lab/until.js';
 import { withLab } from '../../lab/with-lab.js';
@@ -73,7 +76,8 @@ withLab('trixie', 'what a stop deletes', (lab) => {
     await until('a plan without blockers', () => type(`restart-node plan ${node}`));
     await type(`-n ${node} stop_app --dry-run`);
 
-    const hook = `--hook-before "rabbitctl -n ${node} publish_message --routing-key durable --payload late"`;
+    const publish = ['publish_message', '--routing-key=durable', '--payload=late', '--properties={"delivery_mode":1}'];
+    const hook = quoteWords(['--hook-before', JSON.stringify(programArgv(publish))]);
     const late = await type(`restart-node ${node} --yes --state-timeout drain=5 ${hook}`, 75);
     expect(late).toMatch(/Paused in drain.*durable \(1 message; they are not persistent\)/);
     await type(
