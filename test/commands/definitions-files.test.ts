@@ -166,7 +166,7 @@ it('set_policy --dry-run without HTTP says that it checked nothing', async () =>
   const { error, notes } = await runCommand(setPolicy, {
     args: { name: 'p', pattern: '.', definition: jsonText('{}', 'definition') },
     flags: { vhost: '/', 'dry-run': true },
-    answers: { 'GET overview': new Unavailable('no answer') },
+    answers: { 'GET policies/%2F': new Unavailable('no answer') },
   });
   expect([error, notes]).toEqual([undefined, ['Warning: policy p was not checked: no answer']]);
 });

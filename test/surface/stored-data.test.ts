@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
+import type { LockRecord } from '../../src/cluster/runs/lock-record.js';
 import type { Member, QueryableMember } from '../../src/cluster/runs/member.js';
 import { hasTarget } from '../../src/machines/packages/package-manager.js';
 import { readMigrations } from '../../src/operations/migrate-queues/plan/record.js';
@@ -15,6 +16,7 @@ import { readClusterLock, readStoredPlan } from '../../src/runs/lock/read-lock.j
 import { planText } from '../../src/runs/progress/plan-text.js';
 import { unfinishedRun } from '../../src/runs/records/journal.js';
 import { getsPackages } from '../../src/runs/records/plan.js';
+import { digestOf } from '../../src/runs/records/withheld-programs.js';
 import { localHost } from '../../src/ssh/local.js';
 import { run } from '../cli/world.js';
 import { fakeApi } from '../commands/fakes.js';
@@ -116,6 +118,15 @@ it('reads packed records', async () => {
   expect(await readRecords(api, ['rabbit@m1'])).toMatchObject([{ counted: [{ name: 'orders', messages: 20 }] }]);
   const { held } = await readClusterLock(cluster);
   expect(held && (await readStoredPlan(cluster, held))).toMatchObject({ task: expect.stringContaining('orders') });
+});
+
+it('recognises the hook that a plan of version 3 withholds', async () => {
+  const parameters: { name: string }[] = JSON.parse(textOf('../withheld-programs/global-parameters.json'));
+  const api = fakeApi(Object.fromEntries(parameters.map((one) => [`GET global-parameters/${one.name}`, one])));
+  const cluster = { api, members: async () => [{ name: 'rabbit@mq1' }] } as unknown as Cluster;
+  const held = (await readClusterLock(cluster)).held as LockRecord;
+  const digest = digestOf({ argv: ['env', 'LB_TOKEN=Very5ecretToken', 'false'], where: 'local' }, held.run);
+  expect((await readStoredPlan(cluster, held)).withheld).toEqual({ 'hook-before': digest });
 });
 
 /** Commit 85ac811c was killed during these runs. */
