@@ -149,7 +149,9 @@ export class MoveCase {
       await until('the abort to refuse while green is down', refusesBlindly, { seconds: 60, every: 3000 });
       await this.#green.witness.startBroker();
       said = await terminal.type(abort);
-      assert.match(said.text, /the two records disagree/);
+      // The second text appears if the clients have emptied green.
+      assert.match(said.text, /the two records disagree|has neither the record of this run/);
+      said = await terminal.type(`${wayOut(said, 'resume')} ${limits(60)}`);
     }
     for (let tries = 0; !isOver(said); tries++) {
       assert(tries < 3, `the printed commands do not end the run: ${said.lastWords}`);
