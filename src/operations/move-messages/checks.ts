@@ -16,7 +16,7 @@ import { visiblePermissions } from '../../queues/rules/entrance.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { bytesIn, hasLimit } from '../../queues/rules/room.js';
 import { findWithheld, withheldText } from '../../queues/withheld-messages.js';
-import { checkAmqp10Clients } from '../../runs/steps/moved-messages.js';
+import { amqp10Blockers } from '../../runs/steps/moved-messages.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { nearest } from '../../text/nearest.js';
 import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
@@ -81,9 +81,8 @@ export async function checkProtocols(
   options: RunOptions,
   vhost: string,
 ): Promise<readonly RunFinding[]> {
-  const advice = 'To keep these properties, move the messages with a shovel whose ends both use the protocol amqp10.';
-  const found = await checkAmqp10Clients(cluster, vhost);
-  return found.map((one) => (one.unchecked ? one : riskOfLoss(options, one.problem, advice)));
+  const found = await amqp10Blockers(cluster, vhost);
+  return found.map((one) => (one.unchecked ? one : riskOfLoss(options, one.problem, one.advice)));
 }
 
 /** Warns if a target can delete messages after they have arrived. */
