@@ -1,4 +1,5 @@
-import { CheckFailed, type CliError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
+import { isServerError } from '../cluster/fallback.js';
+import { CheckFailed, type CliError, NotOverHttp, NotPermitted, TimedOut, Unavailable, UsageError } from '../errors.js';
 import { visible } from '../format/visible.js';
 import type { Loss } from '../queues/loss.js';
 import { andMore } from '../text/first-few.js';
@@ -15,7 +16,8 @@ export async function passLossGate(invocation: Invocation, instance: CommandInst
   const { flags, onTerminal, confirm, note } = context;
   const unknown = (error: unknown): readonly Loss[] => {
     if (!cannotJudge(error, httpError, context.settings.apiOnly.value)) throw error;
-    return [{ object: 'existing queues', effect: `the effect on them is unknown, because ${error.message}` }];
+    const { message } = error.cause instanceof NotPermitted ? error.cause : error;
+    return [{ object: 'existing queues', effect: `the effect on them is unknown: ${message}` }];
   };
   await acceptSideEffects(
     invocation,
@@ -54,11 +56,13 @@ export async function acceptSideEffects(
   }
 }
 
-/** True if the command may work although its question has failed, as when sudoers allows it but not `eval`. */
-const cannotJudge = (error: unknown, httpError: unknown, apiOnly: boolean): error is CliError =>
-  httpError === undefined
-    ? apiOnly && error instanceof NotOverHttp && error.cause === undefined
-    : error instanceof CheckFailed || (httpError instanceof NotOverHttp && error instanceof Unavailable);
+/** True if the command may work although its question has failed: a queue hangs, or sudoers does not allow `eval`. */
+function cannotJudge(error: unknown, httpError: unknown, apiOnly: boolean): error is CliError {
+  if (error instanceof TimedOut || isServerError(error)) return true;
+  if (httpError === undefined) return apiOnly && error instanceof NotOverHttp && error.cause === undefined;
+  if (error instanceof Unavailable) return httpError instanceof NotOverHttp || error.cause instanceof NotPermitted;
+  return error instanceof CheckFailed;
+}
 
 /** Configuration management relies on what the node tools do. None of them has --pattern. */
 const actsAsTool = ({ command, input }: Invocation): boolean =>

@@ -1,8 +1,10 @@
+import { permissionLosses } from '../cli/support/permission-losses.js';
+import type { Loss } from '../queues/loss.js';
 import { checkUserAndVhost, deletePermission } from '../api/permissions.js';
 import { isFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
 import { nothing, type Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
 
@@ -17,11 +19,15 @@ export default class ClearPermissions extends BaseCommand<typeof ClearPermission
   static override risky = true;
   static override mayEndLogin = true;
   static override args = { username: text('name of the user') };
-  static override flags = { vhost, ...ifExists('user') };
+  static override flags = { vhost, ...ifExists('user'), ...allowMessageLoss };
   static override examples = ['rabbitctl clear_permissions -p shop alice'];
 
   override banner(): Banner {
     return `Clearing permissions for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    return permissionLosses(this.context, { username: this.args.username, vhost: this.flags.vhost }, httpError);
   }
 
   async run(): Promise<Result> {

@@ -1,3 +1,6 @@
+import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { permissionLosses } from '../cli/support/permission-losses.js';
+import type { Loss } from '../queues/loss.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
@@ -17,11 +20,16 @@ export default class SetPermissions extends BaseCommand<typeof SetPermissions> {
     write: text('regular expression for resources the user may publish and bind to'),
     read: text('regular expression for resources the user may consume and bind from'),
   };
-  static override flags = { vhost };
+  static override flags = { vhost, ...allowMessageLoss };
   static override examples = ["rabbitctl set_permissions -p shop alice '^alice-' '.*' '.*'"];
 
   override banner(): Banner {
     return `Setting permissions for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { username, ...wanted } = this.args;
+    return permissionLosses(this.context, { username, vhost: this.flags.vhost, wanted }, httpError);
   }
 
   async run(): Promise<Result> {

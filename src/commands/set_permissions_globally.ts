@@ -1,3 +1,6 @@
+import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { permissionLosses } from '../cli/support/permission-losses.js';
+import type { Loss } from '../queues/loss.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
@@ -22,10 +25,16 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
     write: text('regular expression for resources the user may publish and bind to'),
     read: text('regular expression for resources the user may consume and bind from'),
   };
+  static override flags = allowMessageLoss;
   static override examples = ["rabbitctl set_permissions_globally alice '^alice-' '.*' '.*'"];
 
   override banner(): Banner {
     return `Setting permissions for user "${this.args.username}" in all virtual hosts ...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { username, ...wanted } = this.args;
+    return permissionLosses(this.context, { username, wanted }, httpError);
   }
 
   async run(): Promise<Result> {

@@ -1,3 +1,6 @@
+import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { permissionLosses } from '../cli/support/permission-losses.js';
+import type { Loss } from '../queues/loss.js';
 import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
@@ -17,11 +20,16 @@ export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPerm
     write: text('regular expression for routing keys the user may publish with'),
     read: text('regular expression for routing keys the user may bind with'),
   };
-  static override flags = { vhost };
+  static override flags = { vhost, ...allowMessageLoss };
   static override examples = ["rabbitctl set_topic_permissions -p shop alice amq.topic '^alice\\.' '.*'"];
 
   override banner(): Banner {
     return `Setting topic permissions on "${this.args.exchange}" for user "${this.args.username}" in vhost "${this.flags.vhost}" ...`;
+  }
+
+  override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
+    const { username, ...wanted } = this.args;
+    return permissionLosses(this.context, { username, vhost: this.flags.vhost, wanted }, httpError);
   }
 
   async run(): Promise<Result> {

@@ -125,6 +125,46 @@ it.each([
   expect(ran).toMatchObject({ code, hasDeleted: code === 0 });
 });
 
+it.each([
+  ['4.4.2', '^new', 69],
+  ['4.4.2', '^old', 0],
+  ['4.2.5', '^new', 0],
+])('set_permissions on %s to %s, beside the backlog of an auto-delete queue', async (version, pattern, code) => {
+  const ran = await type(`set_permissions ann ${pattern} .* .*`, classic, {
+    'GET overview': { node: 'a', rabbitmq_version: version },
+    'GET queues': [{ ...classic, auto_delete: true }],
+    'GET consumers': [{ queue: classic, channel_details: { user: 'ann' } }],
+    'GET users/ann/permissions': [{ vhost: '/', configure: '^old', write: '.*', read: '.*' }],
+    'PUT permissions/%2F/ann': 204,
+  });
+  expect(ran).toMatchObject({ code });
+});
+
+it('lets the option accept a question that has failed', async () => {
+  const more = { 'GET queues': 500, 'DELETE users/ann': 204 };
+  expect(await type('delete_user ann', classic, more)).toMatchObject({ code: 69, hasDeleted: false });
+  expect(await type('delete_user ann --allow-message-loss', classic, more)).toMatchObject({ hasDeleted: true });
+});
+
+it.each([
+  ['other ^ev {"alternate-exchange":"x"} --priority 2', 'default', 69],
+  ['other ^ev {"alternate-exchange":"x"} --priority 2', 'never', 0],
+  ['other ^ev {"alternate-exchange":"x"}', 'default', 0],
+  ['federate ^ev {"federation-upstream":"west"} --priority 1', 'default', 0],
+  ['federate ^ev {"federation-upstream":"west","alternate-exchange":"x"} --priority 1', 'default', 69],
+])('set_policy %s, for an exchange that is federated with the mode %s', async (words, mode, code) => {
+  const definition = { 'federation-upstream': 'west' };
+  const value = { 'resource-cleanup-mode': mode };
+  const ran = await type(`set_policy ${words}`, classic, {
+    'GET policies/%2F': [{ vhost: '/', name: 'federate', pattern: '^ev', 'apply-to': 'all', priority: 1, definition }],
+    'GET operator-policies/%2F': [],
+    'GET exchanges': [{ vhost: '/', name: 'events', policy: 'federate' }],
+    'GET parameters': [{ vhost: '/', component: 'federation-upstream', name: 'west', value }],
+    ...{ 'PUT policies/%2F/other': 204, 'PUT policies/%2F/federate': 204 },
+  });
+  expect(ran).toMatchObject({ code, stderr: code ? expect.stringContaining('on the upstream "west"') : '' });
+});
+
 describe('the node tool lends no rights to a given login', () => {
   const env = { RABBITCTL_USERNAME: 'reader', RABBITCTL_PASSWORD: 'secret' };
   const reader = { 'GET whoami': { name: 'reader', tags: ['monitoring'] } };

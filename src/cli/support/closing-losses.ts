@@ -21,7 +21,7 @@ interface Consumed {
   readonly clients: readonly Client[];
 }
 
-type ClosingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool' | 'signal'>;
+export type ClosingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool' | 'signal'>;
 
 /** The `sideEffects` of closing the selected connections. Watches a queue for 3 s, to tell a backlog from traffic. */
 export async function closingLosses(

@@ -1,4 +1,4 @@
-import { listPolicies, type PolicyKind, parsePolicy } from '../../api/policies.js';
+import { listPolicies, type Policy, type PolicyKind, parsePolicy } from '../../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../../api/refusals.js';
 import { systemClock } from '../../async/clock.js';
 import type { NodeVersion } from '../../cluster/cluster.js';
@@ -6,8 +6,9 @@ import { isServerError } from '../../cluster/fallback.js';
 import { operatorPolicyOf } from '../../definitions/document.js';
 import { factsFromNode, factsOverHttp, factsQuestion, type PolicyFacts } from '../../definitions/policy-facts.js';
 import { judgeByFacts, type PolicyWrite } from '../../definitions/policy-losses.js';
-import { asUnknown, CheckFailed, CliError, DataError, TimedOut } from '../../errors.js';
-import type { Loss } from '../../queues/loss.js';
+import { restartedLinks } from '../../definitions/restarted-links.js';
+import { asUnknown, CliError, DataError, TimedOut } from '../../errors.js';
+import { type Loss, queueObject } from '../../queues/loss.js';
 import { withoutMirroring, withQuorumQueueHint } from '../../queues/mirroring.js';
 import { patternMatches } from '../../queues/policies.js';
 import { lines } from '../../text/advice.js';
@@ -35,8 +36,18 @@ function withNearestKeys(error: unknown): unknown {
 type WriteContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool' | 'signal'>;
 
 /** What writing these policies in this order would cost the existing queues, for the gate. Throws API errors. */
-export const policyLosses = async (context: WriteContext, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> =>
-  writes.length === 0 ? [] : judge(httpFacts(context), writes);
+export async function policyLosses(context: WriteContext, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> {
+  if (writes.length === 0) return [];
+  const facts = httpFacts(context);
+  let stored: readonly Policy[] = [];
+  const policies: PolicyFacts['policies'] = async (kind, vhosts) => {
+    const listed = await facts.policies(kind, vhosts);
+    if (kind === 'policies') stored = listed;
+    return listed;
+  };
+  const losses = await judge({ ...facts, policies }, writes);
+  return [...losses, ...(await restartedLinks(context.cluster.api, stored, writes))];
+}
 
 /** For `sideEffects`. The policy is cleared if `write` has none, and its dead letter exchange is meant to go with it. */
 export async function lossesOfWrite(
@@ -127,13 +138,8 @@ async function judgeOnNode(
   httpError: unknown,
   writesOf: (facts: PolicyFacts) => Promise<readonly PolicyWrite[]>,
 ): Promise<readonly Loss[]> {
-  try {
-    const facts = factsFromNode(await evaluateOnAnyNode(context, { expression, httpError, isQuick: true }));
-    return await judge(facts, await writesOf(facts));
-  } catch (error) {
-    if (error instanceof CheckFailed) return [unjudged(error)];
-    throw error;
-  }
+  const facts = factsFromNode(await evaluateOnAnyNode(context, { expression, httpError, isQuick: true }));
+  return judge(facts, await writesOf(facts));
 }
 
 async function judge(facts: PolicyFacts, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> {
@@ -150,7 +156,7 @@ async function judge(facts: PolicyFacts, writes: readonly PolicyWrite[]): Promis
   return [
     ...unknown,
     ...largestFirst.map(({ vhost, queue, effect, avoid }) => ({
-      object: `queue ${JSON.stringify(queue)} in virtual host ${JSON.stringify(vhost)}`,
+      object: queueObject(vhost, queue),
       effect,
       avoid: avoid.join('\n'),
     })),

@@ -12,6 +12,8 @@ export interface ExchangeLink {
   readonly vhost: string;
   readonly exchange: string;
   readonly upstream: string;
+  /** The policy that federates the exchange. */
+  readonly policy: string;
   /** Otherwise the link deletes its upstream queue, with the messages in it, whenever it ends in good order. */
   readonly keepsQueue: boolean;
   /** The upstream set whose own resource-cleanup-mode outranks that of the upstream. */
@@ -20,8 +22,9 @@ export interface ExchangeLink {
 
 export const cleanupKey = 'resource-cleanup-mode';
 
-const federatesExchanges = (policy: Policy): boolean =>
-  hasFederationKey(policy.definition) && ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all');
+export const appliesToExchanges = (policy: Policy): boolean => ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all');
+
+const federatesExchanges = (policy: Policy): boolean => hasFederationKey(policy.definition) && appliesToExchanges(policy);
 
 /** Lists the links that these policies ask for, whether they run or not. Throws API errors. */
 export async function listExchangeLinks(api: ManagementApi, all: readonly Policy[]): Promise<readonly ExchangeLink[]> {
@@ -39,7 +42,7 @@ export async function listExchangeLinks(api: ManagementApi, all: readonly Policy
     // The broker federates neither the default exchange nor an internal one.
     return exchanges
       .filter((one) => one.vhost === vhost && one.policy === policy && one.name !== '' && !one.internal)
-      .flatMap(({ name: exchange = '' }) => upstreams.map((upstream) => ({ vhost, exchange, ...upstream })));
+      .flatMap(({ name: exchange = '' }) => upstreams.map((upstream) => ({ vhost, exchange, policy, ...upstream })));
   });
 }
 
