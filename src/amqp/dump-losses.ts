@@ -1,5 +1,5 @@
 import type { Cluster } from '../cluster/cluster.js';
-import type { Loss } from '../queues/loss.js';
+import { type Loss, queueObject } from '../queues/loss.js';
 import { findDeliveryLimit } from '../queues/rules/delivery-limit.js';
 import { countLastDeliveries, isEmpty, requeueLosses } from '../queues/rules/last-delivery.js';
 import { findAmqp10Use } from './amqp10.js';
@@ -26,5 +26,5 @@ async function ofAmqp10(cluster: Cluster, { vhost, queue, removes, allowsInexact
   if (!use?.isKnown || (await isEmpty(cluster, { vhost, queue }))) return [];
   const avoid =
     'Without --remove, the queue keeps the originals. If these properties do not matter, add --allow-inexact.';
-  return [{ object: `queue "${queue}" in virtual host "${vhost}"`, effect: use.text, avoid }];
+  return [{ object: queueObject(vhost, queue), effect: use.text, avoid }];
 }

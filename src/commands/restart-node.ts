@@ -11,7 +11,7 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override summary =
     'Restarts one node: drains, stops and starts it, then waits until its replicas have caught up';
   static override description =
-    "The node's clients are disconnected, and must connect to another node. Its classic queues without a mirror are unavailable meanwhile, and lose their transient messages for good. `plan` names the queues at risk and changes nothing.";
+    "The node's clients are disconnected, and must connect to another node. Its classic queues without a mirror are unavailable meanwhile. The run blocks if transient messages wait in them. `plan` names the queues at risk and changes nothing.";
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

@@ -14,7 +14,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Restarts every node of a cluster, one by one: plan, run, status, resume, abort, history';
   static override description =
-    'The clients of one node at a time are disconnected, and must connect to another node. Classic queues without a mirror are unavailable while their node is down, and lose their transient messages for good. `abort` returns the current node to service. `plan` names the queues at risk and changes nothing.';
+    'The clients of one node at a time are disconnected, and must connect to another node. Classic queues without a mirror are unavailable while their node is down. The run blocks if transient messages wait in them. `abort` returns the current node to service. `plan` names the queues at risk and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

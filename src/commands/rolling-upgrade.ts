@@ -20,7 +20,7 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Upgrades a cluster node by node: plan, run, status, resume, abort, history';
   static override description =
-    'The clients of one node at a time are disconnected, and must connect to another node. Classic queues without a mirror are unavailable while their node is down, and lose their transient messages. --migrate-queues and --all-at-once add a downtime for all clients. A node that has booted the new version cannot be rolled back. `plan` runs every check and changes nothing.';
+    'The clients of one node at a time are disconnected, and must connect to another node. Classic queues without a mirror are unavailable while their node is down. The run blocks if transient messages wait in them. --migrate-queues and --all-at-once add a downtime for all clients. A node that has booted the new version cannot be rolled back. `plan` runs every check and changes nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

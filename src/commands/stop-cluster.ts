@@ -11,7 +11,7 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';
   static override summary = 'Stops all nodes one by one and records the order on every machine for start-cluster';
   static override description =
-    'All clients are disconnected until `start-cluster` starts the nodes again. Quorum queues, streams and the persistent messages of durable classic queues survive. Other messages and non-durable queues are lost. `plan` shows the order and stops nothing.';
+    'All clients are disconnected until `start-cluster` starts the nodes again. Quorum queues, streams and the persistent messages of durable classic queues survive. Non-durable queues end, and the run blocks if other messages are waiting. `plan` shows the order and stops nothing.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'administrator',

@@ -199,7 +199,10 @@ async function fromStatistics({ name: node, api }: Pick<Node, 'name' | 'api'>) {
   const [queues, hidden] = await Promise.all([listQueues(api, undefined, columns), hiddenVhosts(api)]);
   if (hidden.length > 0) return undefined;
   const elsewhere = (nodes: unknown) => (Array.isArray(nodes) ? nodes.filter((one) => one !== node).length : 0);
-  return queues.filter(mayHaveBacklog).map(
+  // One sample cannot show that messages leave, but the rate can.
+  const keepsUp = ({ messages_ready, message_stats }: Queue) =>
+    messages_ready === 0 && Number(asRecord(asRecord(message_stats).ack_details).rate) > 0;
+  return queues.filter((queue) => mayHaveBacklog(queue) && !keepsUp(queue)).map(
     (queue): ExposedQueue => ({
       vhost: queue.vhost ?? '',
       name: queue.name ?? '',
@@ -230,4 +233,5 @@ export const mayHaveBacklog = ({ type = 'classic', exclusive, state }: Queue): b
 const columns = [
   ...['type', 'state', 'node', 'durable', 'auto_delete', 'exclusive', 'effective_policy_definition', 'consumers'],
   ...['messages', 'messages_persistent', 'messages_unacknowledged', 'slave_nodes', 'synchronised_slave_nodes'],
+  ...['messages_ready', 'message_stats.ack_details.rate'],
 ];

@@ -1,7 +1,7 @@
 import { ToolCannotConnect } from '../../cluster/tool-connection.js';
 import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
-import type { Loss } from '../../queues/loss.js';
+import { type Loss, queueObject } from '../../queues/loss.js';
 import { backlogAdvice, findBacklogs } from '../../queues/stop-losses.js';
 import type { Context } from '../context.js';
 
@@ -18,7 +18,7 @@ export async function stopSideEffects(
     });
     const avoid = backlogAdvice(backlogs);
     return backlogs.map(({ vhost, name, messages, reason }) => ({
-      object: `queue "${name}" in virtual host "${vhost}"`,
+      object: queueObject(vhost, name),
       effect:
         messages === undefined
           ? `does not report how many messages it has, and loses them if ${reason}`
@@ -29,7 +29,8 @@ export async function stopSideEffects(
     // The command cannot connect either, and says why.
     if (error instanceof ToolCannotConnect) return [];
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    if (!(error instanceof CheckFailed || error instanceof TimedOut || flags['allow-message-loss'])) throw error;
+    const isUnjudged = [CheckFailed, TimedOut, NotPermitted].some((Kind) => error instanceof Kind);
+    if (!isUnjudged && !flags['allow-message-loss']) throw error;
     return [{ object: `the classic queues of ${node.name}`, effect: `cannot be counted: ${error.message}` }];
   }
 }

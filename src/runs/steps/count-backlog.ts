@@ -3,17 +3,12 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Member } from '../../cluster/runs/member.js';
 import { TimedOut } from '../../errors.js';
 import { consentTo, liftAccepted } from '../engine/consent.js';
-import { type Engine, Paused } from '../engine/engine.js';
+import { Paused } from '../engine/engine.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import type { PollAnswer } from '../engine/wait-until.js';
 
-/** Seconds for which a backlog may stand still: the previous turn has disconnected its consumers. */
+/** Seconds for which a backlog may stand still: a drain has disconnected its consumers. */
 const graceSeconds = 30;
-
-/** In ms. After a drain, messages wait for the clients that are reconnecting, so the stop relies on the count before it. */
-const countLasts = 60_000;
-
-const lastCount = new WeakMap<Engine, { readonly node: string; readonly at: number }>();
 
 /**
  * Counts the messages that the drain or stop of `members` would delete, and waits while consumers take them. Throws Paused
@@ -25,9 +20,7 @@ export async function assertNoBacklog(
 ): Promise<void> {
   const { engine, member, state } = context;
   const { clock, signal, plan } = engine;
-  const last = lastCount.get(engine);
   if (plan.options.overrides.includes('message-loss')) return;
-  if (state !== 'drain' && last?.node === member.name && clock.now() - last.at < countLasts) return;
   let blockers: readonly Verdict[] = [];
   const problems = () => blockers.map(({ node, problem }) => `${node}: ${problem}`).join('; ');
   const count = async (): Promise<PollAnswer> => {
@@ -48,5 +41,4 @@ export async function assertNoBacklog(
       accept: { ...consent, lead: 'To lose these messages' },
     });
   }
-  lastCount.set(engine, { node: member.name, at: clock.now() });
 }

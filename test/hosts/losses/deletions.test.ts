@@ -6,7 +6,8 @@ import { Operator } from '../operator.js';
 import { runningMembers, toolSays } from '../states.js';
 
 const quorum = { 'x-queue-type': 'quorum' };
-const local = { 'x-queue-type': 'classic', 'x-queue-leader-locator': 'client-local' };
+/** A classic queue lives on the node of the client that declares it. */
+const local = { 'x-queue-type': 'classic' };
 
 for (const [suite, prefix] of [
   ['3.13', 'lda'],
