@@ -2,7 +2,7 @@ import { mapBatches } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
 import { toolNotice } from '../cluster/tool-notice.js';
-import { CliError, NotOverHttp, TimedOut, Unavailable } from '../errors.js';
+import { CliError, TimedOut, Unavailable } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
@@ -103,9 +103,8 @@ export class Run {
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
-    const httpError = await this.#passLossGate(instance);
+    await this.#passLossGate(instance);
     try {
-      if (httpError !== undefined) throw httpError;
       return await this.#print(await this.#result(instance), instance);
     } catch (error) {
       const reason = this.#fallbackReason(error);
@@ -120,14 +119,13 @@ export class Run {
     }
   }
 
-  /** Returns the error if HTTP did not answer, so that the command does not wait for it a second time. */
-  async #passLossGate(instance: CommandInstance): Promise<unknown> {
-    if (!reportsLosses(instance)) return undefined;
+  /** `run` follows even if HTTP has failed here, because it may have checks of its own before the fallback. */
+  async #passLossGate(instance: CommandInstance): Promise<void> {
+    if (!reportsLosses(instance)) return;
     const { passLossGate } = await import('./loss-gate.js');
-    return passLossGate(this.#invocation, instance).catch(async (error: unknown) => {
+    await passLossGate(this.#invocation, instance).catch((error: unknown) => {
       if (this.#fallbackReason(error) === undefined) throw error;
-      await passLossGate(this.#invocation, instance, error);
-      return error instanceof NotOverHttp ? undefined : error;
+      return passLossGate(this.#invocation, instance, error);
     });
   }
 

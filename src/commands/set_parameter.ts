@@ -4,7 +4,6 @@ import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.j
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { fallbackReason } from '../cli/node-tool.js';
 import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
 import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../cli/support/links.js';
 import { lossesOfParameter, unlessInvalid } from '../cli/support/policy-writes.js';
@@ -33,8 +32,6 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
   ];
 
   #stdin: Promise<JsonCommandArgument> | undefined;
-  /** Why HTTP has failed in `sideEffects`. */
-  #httpError: unknown;
 
   override async banner(): Promise<string> {
     const { args, flags } = this;
@@ -47,20 +44,10 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const given = await this.#given();
     const parameter = unlessInvalid(() => this.#parameter(given));
     if (parameter === undefined) return [];
-    const find = async (failure: unknown) => {
-      if (parameter.component !== 'shovel') return lossesOfParameter(this.context, parameter, failure);
-      const { shovelLosses } = await import('../queues/rules/shovel-losses.js');
-      const evaluate = (expression: string) =>
-        evaluateOnAnyNode(this.context, { expression, httpError: failure, isQuick: true });
-      return shovelLosses(this.cluster, parameter.vhost, parameter, failure === undefined ? {} : { evaluate });
-    };
-    return find(httpError).catch((error: unknown) => {
-      // If this threw, the node tool would get the arguments.
-      if (!this.#needsStdin || fallbackReason(error, SetParameter, this.settings.apiOnly.value) === undefined)
-        throw error;
-      this.#httpError = error;
-      return find(error);
-    });
+    if (parameter.component !== 'shovel') return lossesOfParameter(this.context, parameter, httpError);
+    const { shovelLosses } = await import('../queues/rules/shovel-losses.js');
+    const evaluate = (expression: string) => evaluateOnAnyNode(this.context, { expression, httpError, isQuick: true });
+    return shovelLosses(this.cluster, parameter.vhost, parameter, httpError === undefined ? {} : { evaluate });
   }
 
   async run(): Promise<Result> {
@@ -68,7 +55,6 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const given = await this.#given();
     const parameter = this.#parameter(given);
     try {
-      if (this.#httpError !== undefined) throw this.#httpError;
       const put = withoutPasswords(given.text, putParameter(api, parameter));
       await withRefusalExitCode(mapNotFound(fallBackIfForbidden(api, put), noSuchVhost(parameter.vhost)));
     } catch (error) {

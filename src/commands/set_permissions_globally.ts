@@ -1,15 +1,15 @@
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { permissionLosses } from '../cli/support/permission-losses.js';
-import type { Loss } from '../queues/loss.js';
 import { explainRejectedPermission, putPermission } from '../api/permissions.js';
 import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { getVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { withPartialProgress } from '../cli/support/explain-errors.js';
+import { permissionLosses } from '../cli/support/permission-losses.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import { permissionChangeText } from '../versions/permission-changes.js';
 
 export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermissionsGlobally> {

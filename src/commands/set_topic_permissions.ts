@@ -1,10 +1,10 @@
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { permissionLosses } from '../cli/support/permission-losses.js';
-import type { Loss } from '../queues/loss.js';
 import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
+import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { permissionLosses } from '../cli/support/permission-losses.js';
 import { nothing, type Result } from '../format/result.js';
+import type { Loss } from '../queues/loss.js';
 import { permissionChangeText } from '../versions/permission-changes.js';
 
 export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {

@@ -27,7 +27,9 @@ export async function restartedLinks(
       if (next.vhost !== vhost || patternMatches(next.pattern ?? '', exchange) === false) return false;
       const before = stored.find((one) => one.vhost === vhost && one.name === next.name);
       if (before && isDeepStrictEqual(settingsOf(before), settingsOf(next))) return false;
-      return next.name === policy ? hasFederationKey(next.definition) : (next.priority ?? 0) >= (present?.priority ?? 0);
+      return next.name === policy
+        ? hasFederationKey(next.definition)
+        : (next.priority ?? 0) >= (present?.priority ?? 0);
     };
     if (keepsQueue || !written.some(restarts)) return [];
     return {
@@ -38,4 +40,9 @@ export async function restartedLinks(
   });
 }
 
-const settingsOf = ({ pattern, definition, priority = 0, 'apply-to': to = 'all' }: Policy) => [pattern, { ...definition }, priority, to];
+const settingsOf = ({ pattern, definition, priority = 0, 'apply-to': to = 'all' }: Policy) => [
+  pattern,
+  { ...definition },
+  priority,
+  to,
+];

@@ -202,29 +202,31 @@ async function fromStatistics({ name: node, api }: Pick<Node, 'name' | 'api'>) {
   // One sample cannot show that messages leave, but the rate can.
   const keepsUp = ({ messages_ready, message_stats }: Queue) =>
     messages_ready === 0 && Number(asRecord(asRecord(message_stats).ack_details).rate) > 0;
-  return queues.filter((queue) => mayHaveBacklog(queue) && !keepsUp(queue)).map(
-    (queue): ExposedQueue => ({
-      vhost: queue.vhost ?? '',
-      name: queue.name ?? '',
-      isLocal: queue.node === node,
-      isDurable: queue.durable === true,
-      isAutoDelete: queue.auto_delete === true,
-      promotesAny: asRecord(queue.effective_policy_definition)['ha-promote-on-shutdown'] === 'always',
-      mirrors: elsewhere(queue.slave_nodes),
-      synchronised: elsewhere(queue.synchronised_slave_nodes),
-      counts:
-        typeof queue.messages === 'number' && typeof queue.consumers === 'number'
-          ? {
-              messages: queue.messages,
-              persistent: Number(queue.messages_persistent ?? 0),
-              unacknowledged: Number(queue.messages_unacknowledged ?? 0),
-              received: 0,
-              consumers: queue.consumers,
-              consumersElsewhere: 0,
-            }
-          : undefined,
-    }),
-  );
+  return queues
+    .filter((queue) => mayHaveBacklog(queue) && !keepsUp(queue))
+    .map(
+      (queue): ExposedQueue => ({
+        vhost: queue.vhost ?? '',
+        name: queue.name ?? '',
+        isLocal: queue.node === node,
+        isDurable: queue.durable === true,
+        isAutoDelete: queue.auto_delete === true,
+        promotesAny: asRecord(queue.effective_policy_definition)['ha-promote-on-shutdown'] === 'always',
+        mirrors: elsewhere(queue.slave_nodes),
+        synchronised: elsewhere(queue.synchronised_slave_nodes),
+        counts:
+          typeof queue.messages === 'number' && typeof queue.consumers === 'number'
+            ? {
+                messages: queue.messages,
+                persistent: Number(queue.messages_persistent ?? 0),
+                unacknowledged: Number(queue.messages_unacknowledged ?? 0),
+                received: 0,
+                consumers: queue.consumers,
+                consumersElsewhere: 0,
+              }
+            : undefined,
+      }),
+    );
 }
 
 export const mayHaveBacklog = ({ type = 'classic', exclusive, state }: Queue): boolean =>

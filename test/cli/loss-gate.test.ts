@@ -104,6 +104,12 @@ it('delete_queue --if-empty keeps unacknowledged messages, except through a link
   expect(await type('delete_queue q -e', busy)).toMatchObject({ code: 0, hasDeleted: true });
 });
 
+it('delete_queue --if-empty keeps them without HTTP too', async () => {
+  const tool = nodeTool('http://127.0.0.1:1', { stdout: '{classic,[{messages_ready,0},{messages_unacknowledged,3}]}' });
+  const ran = await run(['--config', tool.config, 'delete_queue', 'q', '-e']);
+  expect(ran).toMatchObject({ code: 64, stderr: expect.stringContaining('hold 3 unacknowledged messages') });
+});
+
 it.each(['purge_queue', 'delete_queue'])('%s refuses a wildcard that selects more than it seems', async (command) => {
   const listed = (name: string) => ({ 'GET queues/%2F': [classic, { ...classic, name }] });
   const stderr = expect.stringMatching(/q\* also selects "other".*write '\^q\.\*\$'/s);

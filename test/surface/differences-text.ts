@@ -57,6 +57,8 @@ const tail = `
   missing object.
 - A change fails with 77 if the given RabbitMQ login may not make it, also for an administrator without the permission for a queue.
   The tool checks no permissions.
+- Except through a link, \`-p\` limits \`export_definitions\` and \`import_definitions\` to that virtual host; the tool ignores it.
+- Except through a link, \`--formatter csv\` puts \`'\` before text that a spreadsheet would take for a formula.
 - Except through a link, \`delete_queue --if-empty\` keeps a queue with unacknowledged messages; the tool deletes it.
 - \`delete_queue --if-empty\` and \`--if-unused\` keep a stream that fails the condition; the tool deletes it. For a quorum
   queue they exit with 64; the tool deletes nothing either, but can exit with 0.

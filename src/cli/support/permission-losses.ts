@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { unlessNotFound } from '../../api/refusals.js';
 import { getOverview } from '../../api/overview.js';
 import { listUserPermissions, listUserTopicPermissions } from '../../api/permissions.js';
+import { unlessNotFound } from '../../api/refusals.js';
 import type { Loss } from '../../queues/loss.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { type ClosingContext, closingLosses } from './closing-losses.js';

@@ -52,7 +52,7 @@ export async function changeVerdicts(
     ...retryWarnings(vhost, plan),
     ...(await linkVerdicts(cluster, vhost.name)),
     ...ringVerdicts(vhost.name, await readRings(cluster, vhost.routes, { vhost: vhost.name, queues }), overrides),
-    ...toVerdicts('protocols', await amqp10Blockers(cluster, vhost.name), ''),
+    ...toVerdicts('protocols', await amqp10Blockers(cluster, [vhost.name], queues), ''),
   ].map(allowedBy(overrides));
 }
 

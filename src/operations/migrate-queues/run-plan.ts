@@ -216,7 +216,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
     ...toVerdicts('limits', endRecordFindings(survey.version, migration, backlogs), ''),
     { check: 'clients', level: clients.length > 1 ? 'warning' : 'ok', problem: clients.join('\n') },
     ...toVerdicts('retries', await checkRetries(api, to, moved), ''),
-    ...toVerdicts('protocols', await amqp10Blockers(cluster, from, to), '').map(allowedBy(overrides)),
+    ...toVerdicts('protocols', await amqp10Blockers(cluster, [from, to]), '').map(allowedBy(overrides)),
     ...toVerdicts('queues', await autoDeleteFindings(api, from), '').map(allowedBy(overrides)),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('access', bufferPolicyFindings(survey, vhost), '')),
     ...survey.vhosts.flatMap((vhost) => toVerdicts('queues', withheldFindings(vhost, new Set(moved)), '')),

@@ -81,7 +81,7 @@ export async function checkProtocols(
   options: RunOptions,
   vhost: string,
 ): Promise<readonly RunFinding[]> {
-  const found = await amqp10Blockers(cluster, vhost);
+  const found = await amqp10Blockers(cluster, [vhost]);
   return found.map((one) => (one.unchecked ? one : riskOfLoss(options, one.problem, one.advice)));
 }
 

@@ -22,9 +22,11 @@ export interface ExchangeLink {
 
 export const cleanupKey = 'resource-cleanup-mode';
 
-export const appliesToExchanges = (policy: Policy): boolean => ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all');
+export const appliesToExchanges = (policy: Policy): boolean =>
+  ['all', 'exchanges'].includes(policy['apply-to'] ?? 'all');
 
-const federatesExchanges = (policy: Policy): boolean => hasFederationKey(policy.definition) && appliesToExchanges(policy);
+const federatesExchanges = (policy: Policy): boolean =>
+  hasFederationKey(policy.definition) && appliesToExchanges(policy);
 
 /** Lists the links that these policies ask for, whether they run or not. Throws API errors. */
 export async function listExchangeLinks(api: ManagementApi, all: readonly Policy[]): Promise<readonly ExchangeLink[]> {

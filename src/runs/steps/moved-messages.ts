@@ -29,10 +29,19 @@ export async function checkAmqp10Clients(
   return [use.isKnown ? { level: 'warning', problem: use.text } : notChecked(use.text)];
 }
 
-/** Like `checkAmqp10Clients` for shovels and federation links, which cannot leave such a message where it is. */
-export const amqp10Blockers = async (cluster: Cluster, ...vhosts: readonly string[]): Promise<readonly RunFinding[]> =>
+/**
+ * Like `checkAmqp10Clients` for shovels and federation links, which cannot leave such a message where it is. It stays a
+ * warning if all `queues` are empty.
+ */
+export const amqp10Blockers = async (
+  cluster: Cluster,
+  vhosts: readonly string[],
+  queues?: readonly { readonly messages: number | null }[],
+): Promise<readonly RunFinding[]> =>
   (await checkAmqp10Clients(cluster, ...vhosts)).map((found) =>
-    found.unchecked ? found : { ...found, level: 'blocker', override: 'message-loss', advice: stopAmqp10Advice },
+    found.unchecked || queues?.every(({ messages }) => messages === 0)
+      ? found
+      : { ...found, level: 'blocker', override: 'message-loss', advice: stopAmqp10Advice },
   );
 
 const stopAmqp10Advice =

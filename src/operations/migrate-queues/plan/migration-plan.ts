@@ -66,7 +66,8 @@ export async function planMigration(
       : (known ?? { ...referenceSpeed, roundTripSeconds: await measureRoundTrip(cluster.api) });
   const planned = planFromSurvey(survey, selection, speed, overrides);
   const moving = planned.vhosts.filter((vhost) => convertedQueues(vhost).length > 0).map(({ name }) => name);
-  const protocols = moving.length === 0 ? [] : await amqp10Blockers(cluster, ...moving);
+  const protocols =
+    moving.length === 0 ? [] : await amqp10Blockers(cluster, moving, planned.vhosts.flatMap(convertedQueues));
   const keys: Verdict[] = [];
   for (const { name, routes } of survey.vhosts.filter(({ name }) => moving.includes(name))) {
     const queues = planned.vhosts.filter((vhost) => vhost.name === name).flatMap(convertedQueues);
