@@ -227,7 +227,7 @@ describe('without HTTP', () => {
   });
 
   it('an answer that cannot be read is no pass', async () => {
-    expect((await judge(setPolicy, limit, { node: 'ok', httpError })).text).toContain('could not check');
+    await expect(judge(setPolicy, limit, { node: 'ok', httpError })).rejects.toThrow('has not listed its policies');
   });
 
   it('and with it, the end of mirroring gives a limit to a quorum queue', async () => {

@@ -137,7 +137,7 @@ it('Content-Type is mandatory on some routes: it is always sent, even without a 
 });
 
 it('the tool of 3.10.8 writes JSON that does not import: definitions come over HTTP', async () => {
-  const given = { args: { file: '-' }, flags: { format: 'json' }, rabbitmq: '3.10.8' };
+  const given = { args: { file: '-' }, flags: { format: 'json', vhost: undefined }, rabbitmq: '3.10.8' };
   const { result, seen } = await runCommand(exportDefinitions, { ...given, answers: { 'GET definitions': ['{}'] } });
   expect(result?.kind).toBe('bytes');
   if (result?.kind === 'bytes') for await (const chunk of result.chunks) expect(String(chunk)).toBe('{}');
@@ -145,7 +145,7 @@ it('the tool of 3.10.8 writes JSON that does not import: definitions come over H
 });
 
 it('--skip-if-unchanged does nothing in any version: the definitions are sent', async () => {
-  const flags = { format: 'json', 'skip-if-unchanged': true };
+  const flags = { format: 'json', vhost: undefined, 'skip-if-unchanged': true };
   const given = { args: { file: '-' }, flags, stdin: Buffer.from('{"users":[]}') };
   const answers = { ...administrator, 'GET vhosts': [], 'POST definitions': [''] };
   const { error, seen } = await runCommand(importDefinitions, { ...given, answers });
