@@ -170,6 +170,13 @@ export class NotOverHttp extends CliError {
   readonly defaultExitCode = 69;
 }
 
+/**
+ * Reports a part that an answer lacks. The message says what is missing and why, and the hint has the next step. The
+ * command goes on and prints the rest. Then it fails with the exit code of `gap`: NotPermitted for what is hidden, and
+ * Unavailable for what is unreachable.
+ */
+export type ReportGap = (gap: CliError) => void;
+
 /** Turns a failed read into missing data, which the caller reports as unknown. An interruption or a defect is thrown. */
 export function asUnknown(error: unknown): undefined {
   if (!(error instanceof CliError) || error instanceof Interrupted) throw error;

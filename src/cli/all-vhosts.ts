@@ -2,7 +2,7 @@ import { collectItems } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { toolNotice } from '../cluster/tool-notice.js';
 import { askEachVhost, sharingReads } from '../cluster/vhosts.js';
-import { closedVhostsGap, requireWhole, unlistedVhostsGap, visibleVhosts } from '../cluster/visibility.js';
+import { closedVhostsGap, reportHidden, unlistedVhostsGap, visibleVhosts } from '../cluster/visibility.js';
 import { CheckFailed, Defect, UsageError } from '../errors.js';
 import { Opaque, type Term } from '../format/erlang/term.js';
 import { type List, type ListFormat, readList } from '../format/read-list.js';
@@ -20,7 +20,7 @@ import { neverStarted, throwIfNodeDown } from './node-tool-failover.js';
  * the node tool answers for all, so that a column has one form.
  */
 export async function listAllVhosts(instance: CommandInstance, invocation: Invocation): Promise<Rows> {
-  const { command, input, settings, terminal } = invocation;
+  const { command, input, settings, terminal, gaps } = invocation;
   if (input.forward.some((word) => /^--vhost(=|$)/.test(word)))
     throw new UsageError('--all-vhosts and --vhost cannot be used together', { hint: 'Omit one of them.' });
   try {
@@ -29,6 +29,7 @@ export async function listAllVhosts(instance: CommandInstance, invocation: Invoc
     const reason = fallbackReason(httpError, command, settings.apiOnly.value);
     if (reason === undefined) throw httpError;
     terminal.note(toolNotice(command.tool, reason));
+    gaps.forgetHidden();
     return byAnyTool(instance, invocation, httpError).catch((failure: unknown) =>
       answerOverHttpAlone(instance, invocation, { httpError, failure }, (alone) => overHttp(alone, invocation)),
     );
@@ -56,7 +57,8 @@ async function overHttp({ context }: CommandInstance, invocation: Invocation): P
   for (const line of notes) context.note(line);
   const found = answers.filter(([, { rows }]) => rows.length > 0).length;
   const gap = (await unlistedVhostsGap(api)) ?? (await closedVhostsGap(api, closed)) ?? tagNeeded;
-  return requireWhole(joined(answers), found, gap);
+  reportHidden(context, found, gap);
+  return joined(answers);
 }
 
 async function byAnyTool(instance: CommandInstance, invocation: Invocation, httpError: unknown): Promise<Rows> {

@@ -6,7 +6,7 @@ import { emptyConfig, readConfig } from '../config/config-file.js';
 import { type Environment, environmentLayer, readVariable, type SettingsFlags } from '../config/flags-and-env.js';
 import { findLocalBroker } from '../config/local-broker.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
-import { UsageError } from '../errors.js';
+import { type ReportGap, UsageError } from '../errors.js';
 import type { AdviceRoute } from '../text/advice.js';
 import type { CommandClass } from './command.js';
 import type { Trial } from './context.js';
@@ -26,6 +26,7 @@ export async function connect(
   input: ParsedInput,
   proc: CliProcess,
   terminal: Terminal,
+  reportGap: ReportGap,
   withoutSettings = false,
 ): Promise<{ readonly settings: Settings; readonly cluster: Cluster }> {
   const flags: Omit<SettingsFlags, 'nodes'> = withoutSettings ? {} : input.flags;
@@ -54,6 +55,7 @@ export async function connect(
     env: proc.env,
     signal: command.stopsGracefully && !onlyReads({ command, input }) ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line: string) => terminal.note(line),
+    reportGap: onlyReads({ command, input }) ? reportGap : undefined,
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
     ...(input.flags.debug ? { debug: (line: string) => terminal.note(line) } : {}),
@@ -88,6 +90,7 @@ export async function connectOtherCluster(
   input: ParsedInput,
   proc: CliProcess,
   terminal: Terminal,
+  reportGap: ReportGap,
   selection: { readonly cluster: string | undefined; readonly node: string | undefined },
 ): Promise<Cluster> {
   const login = {
@@ -99,7 +102,7 @@ export async function connectOtherCluster(
     key: undefined,
   };
   const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...selection };
-  return (await connect(command, name, { ...input, flags }, proc, terminal)).cluster;
+  return (await connect(command, name, { ...input, flags }, proc, terminal, reportGap)).cluster;
 }
 
 /** Opens an entry that is not saved yet, without the options and variables that a later command might lack. */

@@ -1,6 +1,7 @@
 import type { Cluster, Node, NodeVersion } from '../cluster/cluster.js';
 import type { Config } from '../config/config-file.js';
 import type { Settings } from '../config/settings.js';
+import type { ReportGap } from '../errors.js';
 import type { StreamColours } from '../format/colours.js';
 import type { PassThroughResult } from '../format/result.js';
 import type { Loss } from '../queues/loss.js';
@@ -49,6 +50,7 @@ export interface Context<Args, Flags> {
   readonly bannerPrinted: boolean;
   /** Writes a line to stderr. */
   note(line: string): void;
+  readonly reportGap: ReportGap;
   /** True if `note` writes nothing, so a warning of harm must be an error. */
   readonly hidesNotes: boolean;
   /** Asks a yes/no question; `--yes` answers yes. Without a terminal, throws a UsageError saying that nothing was changed. */

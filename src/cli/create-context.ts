@@ -34,7 +34,7 @@ export function createContext(
   node: Node | undefined,
   asked = node,
 ): Context<object, object> {
-  const { cluster, settings, terminal, proc, input, command, name, plan } = invocation;
+  const { cluster, settings, terminal, proc, input, command, name, plan, gaps } = invocation;
   const nodeTool = (options: NodeToolOptions = {}): PassThroughResult => ({
     kind: 'passed',
     asTable: (columns) =>
@@ -93,13 +93,14 @@ export function createContext(
       stderr: wantsColour(proc.stderr, proc.env, input.flags.color),
     },
     version: () => (node ?? cluster).version(),
-    otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, asked),
+    otherCluster: (asked) => connectOtherCluster(command, name, input, proc, terminal, gaps.report, asked),
     trialCluster: (trial) => connectTrial(invocation, trial),
     nodeTool,
     get bannerPrinted(): boolean {
       return shared.bannerSeen;
     },
     note: (line) => terminal.note(line),
+    reportGap: gaps.report,
     hidesNotes: terminal.hidesNotes,
     confirm: async (question) =>
       input.flags.yes || terminal.confirm(namingCluster(question, settings, input.defaultVhost)),

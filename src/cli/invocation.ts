@@ -1,6 +1,7 @@
 import type { Cluster } from '../cluster/cluster.js';
 import type { Settings } from '../config/settings.js';
 import type { CommandClass, CommandInstance } from './command.js';
+import type { Gaps } from './gaps.js';
 import type { OutputPlan } from './output-plan.js';
 import type { ParsedInput } from './parse.js';
 import type { CliProcess } from './process.js';
@@ -16,6 +17,7 @@ export interface Invocation {
   readonly cluster: Cluster;
   readonly settings: Settings;
   readonly plan: OutputPlan;
+  readonly gaps: Gaps;
   /** Makes an instance of the command that works in this context. */
   instance(context: CommandContext): CommandInstance;
 }

@@ -32,8 +32,6 @@ export class Run {
   #rowsPrinted = false;
   /** Also true for rows that are not streamed, or that --filter removes. */
   #hasRows = false;
-  /** The refusal that ends the command after the part of the answer that the user may see. */
-  #gap: CliError | undefined;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -68,14 +66,13 @@ export class Run {
   }
 
   async #work(): Promise<number> {
-    const { command, input, cluster, terminal } = this.#invocation;
+    const { command, input, cluster, terminal, gaps } = this.#invocation;
     if (input.defaultVhost !== undefined && !this.#instance(undefined).banner) this.#noteDefaultVhost(undefined);
     const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
     if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
-    if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
-    const run = () => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
+    if (onManyNodes(command, input.flags)) return await gaps.failAfter(() => this.#onManyNodes());
+    const run = () => gaps.failAfter(() => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget()));
     const code = await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
-    if (this.#gap !== undefined) throw this.#gap;
     if (input.flags['dry-run']) terminal.note('--dry-run: nothing was changed.');
     if (code === 0 && !this.#hasRows && !terminal.hidesNotes && listsOneVhost(this.#invocation)) {
       const { warnIfVhostMissing } = await import('./missing-vhost.js');
@@ -182,11 +179,7 @@ export class Run {
     const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
     const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      const result = await resultOf(instance, this.#invocation).catch((error: unknown) => {
-        if (!(error instanceof CliError) || !('partial' in error)) throw error;
-        this.#gap = error;
-        return error.partial as Result;
-      });
+      const result = await resultOf(instance, this.#invocation);
       this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
       const tracked = notifyOnRows(result, () => {
         this.#hasRows = true;
@@ -266,8 +259,9 @@ export class Run {
    * that answered over HTTP.
    */
   async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
-    const { command, cluster, settings, plan, terminal } = this.#invocation;
+    const { command, cluster, settings, plan, terminal, gaps } = this.#invocation;
     rejectListOptions(this.#listOptions, reason);
+    gaps.forgetHidden();
     terminal.note(toolNotice(command.tool, reason));
     const first = node ?? (await cluster.answering());
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];

@@ -8,8 +8,7 @@ import { streamItems } from '../api/shapes.js';
 import { type CurrentUser, getCurrentUser } from '../api/users.js';
 import { listVhosts } from '../api/vhosts.js';
 import { collectItems, type Items } from '../async/items.js';
-import { NotPermitted } from '../errors.js';
-import type { Result } from '../format/result.js';
+import { NotPermitted, type ReportGap } from '../errors.js';
 import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { isProbeVhost } from './probe-names.js';
@@ -21,58 +20,51 @@ import { isProbeVhost } from './probe-names.js';
 export const canSeeAllObjects = ({ tags }: CurrentUser): boolean =>
   tags.some((tag) => tag === 'administrator' || tag === 'monitoring');
 
-/**
- * Awaits a list that HTTP limits to the user's own objects, and warns on stderr if it does. rabbitmqctl would list
- * everything. Throws TagNeeded if the user sees nothing, which must not pass for "there is nothing".
- */
-export async function warnIfFiltered<Item>(
-  api: ManagementApi,
-  note: Note,
+interface Reporter {
+  readonly reportGap: ReportGap;
+}
+
+/** Reports `gap` beside what was `found`. Throws it if that is nothing, which must not pass for "there is nothing". */
+export function reportHidden({ reportGap }: Reporter, found: number, gap: NotPermitted | undefined): void {
+  if (gap === undefined) return;
+  if (found === 0) throw gap;
+  reportGap(gap);
+}
+
+type ListContext = Reporter & { readonly cluster: { readonly api: ManagementApi } };
+
+/** Awaits a list that HTTP may limit to the user's own `objects`, and reports that. rabbitmqctl would list everything. */
+export async function ownList<Item>(
+  context: ListContext,
+  objects: string,
   list: Promise<readonly Item[]>,
 ): Promise<readonly Item[]> {
-  const [items, user] = await Promise.all([list, getCurrentUser(api)]);
-  if (!canSeeAllObjects(user)) reportFilter(user, items.length, note);
+  const [items, gap] = await Promise.all([list, othersObjectsGap(context.cluster.api, objects)]);
+  reportHidden(context, items.length, gap);
   return items;
 }
 
-/** As `warnIfFiltered`, for a list that arrives in batches. */
-export async function warnIfItemsFiltered<Item>(
-  api: ManagementApi,
-  note: Note,
+/** As `ownList`, for a list that arrives in batches. */
+export async function ownItems<Item>(
+  context: ListContext,
+  objects: string,
   list: Promise<Items<Item>>,
 ): Promise<Items<Item>> {
-  const [items, user] = await Promise.all([list, getCurrentUser(api)]);
-  if (canSeeAllObjects(user)) return items;
+  const [items, gap] = await Promise.all([list, othersObjectsGap(context.cluster.api, objects)]);
+  if (gap === undefined) return items;
   const own = await collectItems(items);
-  reportFilter(user, own.length, note);
+  reportHidden(context, own.length, gap);
   return (async function* () {
     yield own;
   })();
 }
 
-type Note = (line: string) => void;
-
-function reportFilter({ name }: CurrentUser, seen: number, note: Note): void {
-  const filter = `user "${name}" sees only its own objects`;
-  if (seen === 0)
-    throw new TagNeeded(`${filter}. That list is empty, but other users may have such objects`, {
-      tag: 'monitoring',
-      username: name,
-    });
-  note(`${filter}; the tag monitoring shows all`);
-}
-
-/**
- * Returns the answer about all virtual hosts, or throws `gap` if a part of it is hidden. If something was `found`, the
- * error has the result as `partial`, which is printed before it.
- */
-export function requireWhole<Answer extends Result>(
-  result: Answer,
-  found: number,
-  gap: NotPermitted | undefined,
-): Answer {
-  if (gap === undefined) return result;
-  throw found === 0 ? gap : Object.assign(gap, { partial: result });
+/** The error for a user from whom the connections, channels and consumers of other users are hidden. */
+export async function othersObjectsGap(api: ManagementApi, objects: string): Promise<TagNeeded | undefined> {
+  const user = await getCurrentUser(api);
+  if (canSeeAllObjects(user)) return undefined;
+  const message = `the answer may be incomplete: user "${user.name}" sees only its own ${objects}`;
+  return new TagNeeded(message, { tag: 'monitoring', username: user.name });
 }
 
 /**

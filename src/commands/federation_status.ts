@@ -3,7 +3,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
 import { mapsAreSorted, mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { hiddenVhostsGap, requireWhole } from '../cluster/visibility.js';
+import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import { parseErlang } from '../format/erlang/parse.js';
 import { printErlang } from '../format/erlang/print.js';
@@ -31,7 +31,9 @@ export default class FederationStatus extends BaseCommand<typeof FederationStatu
     const { node, flags } = this.context;
     const links = await fallBackIfPluginDisabled('rabbitmq_federation_management', listFederationLinks(node.api));
     const wanted = links.filter((link) => link.node === node.name && (!flags['only-down'] || isDown(link)));
-    return requireWhole(await this.#formatted(wanted), wanted.length, await hiddenVhostsGap(node.api));
+    const result = await this.#formatted(wanted);
+    reportHidden(this.context, wanted.length, await hiddenVhostsGap(node.api));
+    return result;
   }
 
   async #formatted(wanted: readonly FederationLink[]): Promise<Result> {

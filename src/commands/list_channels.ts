@@ -5,7 +5,7 @@ import { columnsOf } from '../cli/flags/input.js';
 import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../cli/support/columns/clients.js';
 import { requireRates } from '../cli/support/columns/rates.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { warnIfItemsFiltered } from '../cluster/visibility.js';
+import { ownItems } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
@@ -34,11 +34,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
   async run(): Promise<Result> {
     await requireRates(this.cluster.api, this.args.columns);
     return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) =>
-      warnIfItemsFiltered(
-        this.cluster.api,
-        this.context.note,
-        prefetchFirstBatch(channelItems(this.cluster.api, fields)),
-      ),
+      ownItems(this.context, 'channels', prefetchFirstBatch(channelItems(this.cluster.api, fields))),
     );
   }
 }

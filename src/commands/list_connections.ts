@@ -6,7 +6,7 @@ import { clientRows, namingUnlisted } from '../cli/support/client-rows.js';
 import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../cli/support/columns/clients.js';
 import { requireRates } from '../cli/support/columns/rates.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { warnIfFiltered, warnIfItemsFiltered } from '../cluster/visibility.js';
+import { ownItems, ownList } from '../cluster/visibility.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 
@@ -46,7 +46,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
     const { cluster, note } = this.context;
     if (this.flags['group-clients']) {
       const clients = await clientRows(cluster.api, note);
-      return { ...clients, rows: await warnIfFiltered(cluster.api, note, Promise.resolve(clients.rows)) };
+      return { ...clients, rows: await ownList(this.context, 'connections', Promise.resolve(clients.rows)) };
     }
     await requireRates(cluster.api, this.args.columns);
     return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
@@ -55,9 +55,9 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
         connectionItems(cluster.api, [...new Set([...fields, 'name', 'type', 'protocol'])]),
         note,
       );
-      return warnIfItemsFiltered(
-        cluster.api,
-        note,
+      return ownItems(
+        this.context,
+        'connections',
         prefetchFirstBatch(mapBatches(all, (batch) => batch.filter(isAmqp))),
       );
     });

@@ -8,7 +8,7 @@ import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { warnIfItemsFiltered } from '../cluster/visibility.js';
+import { ownItems } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
 
@@ -37,15 +37,15 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, settings, args, flags, note } = this.context;
+    const { cluster, settings, args, flags } = this.context;
     rejectGroupingFormatter('consumers', flags.formatter, settings);
     // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
     const names = Object.keys(allColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, allColumns, names, async (fields) => {
       const { api } = cluster;
-      const listed = await warnIfItemsFiltered(
-        api,
-        note,
+      const listed = await ownItems(
+        this.context,
+        'consumers',
         prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, fields)),
       );
       const consumers = names.includes('connection_name') ? await withClientProperties(api, listed) : listed;

@@ -4,7 +4,7 @@ import { listGlobalParameters } from '../api/parameters.js';
 import { getCurrentUser } from '../api/users.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { formerAtoms } from '../cli/support/former-atoms.js';
-import { requireWhole } from '../cluster/visibility.js';
+import { reportHidden } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
 
@@ -27,14 +27,14 @@ export default class ListGlobalParameters extends ListCommand<typeof ListGlobalP
       listGlobalParameters(api),
       this.#gap(),
     ]);
-    const result: Result = {
+    reportHidden(this.context, parameters.length, gap);
+    return {
       kind: 'rows',
       columns: ['name', 'value'],
       // HTTP returns null for an empty name.
       rows: parameters.map(({ name, value }) => [term(name ?? ''), printJson(value ?? null)]),
       streamed: false,
     };
-    return requireWhole(result, parameters.length, gap);
   }
 
   async #gap(): Promise<TagNeeded | undefined> {

@@ -1,5 +1,5 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { hiddenVhostsGap, requireWhole } from '../cluster/visibility.js';
+import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { listMirroringPolicies } from '../queues/mirroring.js';
 import { mirroringPolicyRows } from '../queues/policies.js';
@@ -21,6 +21,7 @@ export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   async run(): Promise<Result> {
     const policies = await listMirroringPolicies(this.context, 'policies');
     if (policies === undefined) return this.nodeTool();
-    return requireWhole(mirroringPolicyRows(policies), policies.length, await hiddenVhostsGap(this.cluster.api));
+    reportHidden(this.context, policies.length, await hiddenVhostsGap(this.cluster.api));
+    return mirroringPolicyRows(policies);
   }
 }

@@ -5,7 +5,7 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { okValue } from '../cli/support/ok-value.js';
-import { requireWhole, unlistedVhostsGap } from '../cluster/visibility.js';
+import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
@@ -32,6 +32,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
     if (!flags.global && only !== undefined) return okValue({ cluster, outputFormat }, printJson(only.value));
     const rows = limited.map(({ vhost = '', value = {} }) => [vhost, printJson(value)]);
     const gap = flags.global ? await unlistedVhostsGap(cluster.api) : undefined;
-    return requireWhole({ kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false }, rows.length, gap);
+    reportHidden(this.context, rows.length, gap);
+    return { kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false };
   }
 }

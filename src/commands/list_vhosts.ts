@@ -3,7 +3,7 @@ import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
 import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
-import { warnIfFiltered } from '../cluster/visibility.js';
+import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
 import { type Feature, hasFeature } from '../versions/capabilities.js';
@@ -62,12 +62,12 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts> {
         names.filter((name) => requiredFeatures[name] !== undefined && !hasFeature(rabbitmq, requiredFeatures[name])),
       );
     }
+    const [vhosts, gap] = await Promise.all([listVhosts(cluster.api), unlistedVhostsGap(cluster.api)]);
+    reportHidden(this.context, vhosts.length, gap);
     return {
       kind: 'rows',
       columns: names,
-      rows: (await warnIfFiltered(cluster.api, note, listVhosts(cluster.api))).map((vhost) =>
-        pickColumns(columns, names).map((column) => column(vhost)),
-      ),
+      rows: vhosts.map((vhost) => pickColumns(columns, names).map((column) => column(vhost))),
       streamed: true,
     };
   }

@@ -2,7 +2,7 @@ import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { closedVhostsGap, hiddenVhostsGap, requireWhole, vhostsOfHiddenShovels } from '../cluster/visibility.js';
+import { closedVhostsGap, hiddenVhostsGap, reportHidden, vhostsOfHiddenShovels } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Properties, Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
@@ -38,7 +38,8 @@ export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
     );
     const { api } = node;
     const gap = (await hiddenVhostsGap(api)) ?? (await closedVhostsGap(api, await vhostsOfHiddenShovels(api, all)));
-    return requireWhole(result, shovels.length, gap);
+    reportHidden(this.context, shovels.length, gap);
+    return result;
   }
 }
 

@@ -1,5 +1,6 @@
 import type { ApiSettings } from '../api/api-settings.js';
 import type { ManagementApi } from '../api/management-api.js';
+import type { ReportGap } from '../errors.js';
 import type { Host } from '../ssh/host.js';
 import { completeNodeName, isThisMachine, type LocalMachine } from './addresses.js';
 import { chooseTarget } from './choose-target.js';
@@ -203,6 +204,8 @@ function configOrigin(flags: SettingsFlags, env: Environment): string {
 export interface ProcessContext extends PasswordInputs {
   /** Prints a line on stderr. */
   readonly warn: (line: string) => void;
+  /** Present if the command only reads. A change that was made must not end as a failure. */
+  readonly reportGap?: ReportGap | undefined;
   /** Aborted by Ctrl-C: ends every request and every remote command. */
   readonly signal?: AbortSignal | undefined;
   /** Requests and remote commands, redacted: for --debug. */

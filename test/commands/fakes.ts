@@ -84,6 +84,7 @@ export interface Done {
   readonly result: Result | undefined;
   readonly seen: readonly Seen[];
   readonly notes: readonly string[];
+  readonly gaps: readonly CliError[];
   /** The options of each node tool call. */
   readonly passed: readonly (NodeToolOptions | undefined)[];
   readonly error: CliError | undefined;
@@ -105,6 +106,7 @@ export function instanceOf(command: CommandClass, context: Readonly<Record<strin
 export async function runCommand(command: CommandClass, given: Given = {}): Promise<Done> {
   const seen: Seen[] = [];
   const notes: string[] = [];
+  const gaps: CliError[] = [];
   const passed: (NodeToolOptions | undefined)[] = [];
   const api = given.api ?? fakeApi(given.answers ?? {}, seen);
   const version = async () => {
@@ -148,6 +150,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
       return { kind: 'passed', start: async () => 0 };
     },
     note: (line: string) => notes.push(line),
+    reportGap: (gap: CliError) => gaps.push(gap),
     confirm: given.confirm ?? (async () => Promise.reject(new Error('nothing may be asked here'))),
     acceptSideEffects: (find: () => Promise<readonly Loss[]>): Promise<void> =>
       acceptSideEffects({ command, input: { flags: context.flags } } as never, context as never, find),
@@ -156,7 +159,7 @@ export async function runCommand(command: CommandClass, given: Given = {}): Prom
     },
     readSecret: async () => given.secret ?? '',
   };
-  const done = { seen, notes, passed };
+  const done = { seen, notes, gaps, passed };
   try {
     return { ...done, result: await withCollectedRows(await instanceOf(command, context).run()), error: undefined };
   } catch (error) {

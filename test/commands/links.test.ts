@@ -26,10 +26,9 @@ describe('shovels', () => {
       'GET users/ops/permissions': [{ vhost: '/' }],
       'GET parameters/shovel': [{ vhost: '/' }, { vhost: 'shop' }],
     };
-    expect((await runCommand(shovelStatus, { answers, outputFormat: 'json' })).error).toMatchObject({
+    expect((await runCommand(shovelStatus, { answers, outputFormat: 'json' })).gaps[0]).toMatchObject({
       exitCode: 77,
       message: 'the answer is incomplete: user "ops" has no permissions in virtual host "shop"',
-      partial: { kind: 'rows' },
     });
   });
 

@@ -78,7 +78,7 @@ it('lists consumers and publishers of streams, and their properties only if thes
     });
   expect(rowsOf((await consumers()).result)).toEqual([['rabbit@mq1', 'events', 5, { entries: [] }]]);
   const own = await consumers({ 'GET whoami': { name: 'me', tags: ['management'] } });
-  expect(own.notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
+  expect(own.gaps).toMatchObject([{ exitCode: 77, tag: 'monitoring' }]);
   const named = { 'GET stream/consumers/%2F': [{ ...client, properties: { name: 'group' } }] };
   expect((await consumers(named)).error).toBeInstanceOf(NotOverHttp);
   const publishers = { args: { columns: ['stream', 'messages_published'] }, answers: clients };

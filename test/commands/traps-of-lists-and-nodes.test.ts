@@ -63,10 +63,10 @@ it.each([
       args: { columns: ['name'] },
       answers: { [request]: [item], 'GET whoami': { name: 'me', tags } },
     });
-  for (const tag of ['administrator', 'monitoring']) expect((await asked([tag])).notes).toEqual([]);
-  const { result, notes } = await asked(['management']);
+  for (const tag of ['administrator', 'monitoring']) expect((await asked([tag])).gaps).toEqual([]);
+  const { result, gaps } = await asked(['management']);
   expect(rowsOf(result)).toEqual([['v']]);
-  expect(notes).toEqual(['user "me" sees only its own objects; the tag monitoring shows all']);
+  expect(gaps).toMatchObject([{ exitCode: 77, tag: 'monitoring' }]);
 });
 
 it('HTTP reports no pids: the node tool does', async () => {

@@ -9,14 +9,14 @@ import { listStreamClients, type StreamClient } from '../../api/streams.js';
 import { getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { type CloserOptions, connectionCloser } from '../../cluster/connection-closer.js';
-import { canSeeAllObjects, warnIfFiltered } from '../../cluster/visibility.js';
-import { Interrupted, NotOverHttp, NotPermitted } from '../../errors.js';
+import { canSeeAllObjects, ownList } from '../../cluster/visibility.js';
+import { Interrupted, NotOverHttp, NotPermitted, type ReportGap } from '../../errors.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { withPartialProgress } from './explain-errors.js';
 
 interface PluginListContext {
   readonly cluster: Cluster;
-  readonly note: (line: string) => void;
+  readonly reportGap: ReportGap;
 }
 
 export interface ConnectionPlugin {
@@ -30,14 +30,15 @@ export interface ConnectionPlugin {
  * differs, or if no node runs the plugin, where rabbitmqctl does not know the command.
  */
 export async function listPluginConnections(
-  { cluster: { api }, note }: PluginListContext,
+  context: PluginListContext,
   { plugin, protocol }: ConnectionPlugin,
   rabbitmq: string,
   fields: readonly string[],
 ): Promise<readonly Connection[]> {
   if (!hasFeature(rabbitmq, 'plugin_lists_over_http'))
     throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
-  const all = await warnIfFiltered(api, note, listConnections(api, [...fields, 'protocol']));
+  const { api } = context.cluster;
+  const all = await ownList(context, 'connections', listConnections(api, [...fields, 'protocol']));
   const connections = all.filter((connection) => connection.protocol?.split(/ (?=\d)/)[0] === protocol);
   if (connections.length > 0) return connections;
   const nodes = await listNodes(api, ['name', 'enabled_plugins']);
@@ -47,7 +48,7 @@ export async function listPluginConnections(
 
 interface StreamListContext {
   readonly cluster: Pick<Cluster, 'api'>;
-  readonly note: (line: string) => void;
+  readonly reportGap: ReportGap;
 }
 
 /**
@@ -55,7 +56,7 @@ interface StreamListContext {
  * virtual host or plugin.
  */
 export async function fetchStreamClients(
-  { cluster: { api }, note }: StreamListContext,
+  context: StreamListContext,
   kind: 'consumers' | 'publishers',
   vhost: string,
   rabbitmq: string,
@@ -63,10 +64,10 @@ export async function fetchStreamClients(
   if (!hasFeature(rabbitmq, 'plugin_lists_over_http'))
     throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
   const found = mapNotFound(
-    listStreamClients(api, kind, vhost),
+    listStreamClients(context.cluster.api, kind, vhost),
     (cause) => new NotOverHttp(`HTTP cannot list stream ${kind} in this virtual host`, { cause }),
   );
-  return warnIfFiltered(api, note, found);
+  return ownList(context, kind, found);
 }
 
 export interface CloseConnectionsOptions extends CloserOptions {

@@ -66,15 +66,11 @@ function faultOf([name]: readonly string[], answer: Finished, truth: Finished): 
     /(no access to|no permissions in) .*sealed|needs the tag|is not allowed to/.test(said)
   )
     return undefined;
-  if (ownLists.includes(name ?? '') && code === 0 && stderr.includes('sees only its own')) return undefined;
   const missing = namesIn(truth.stdout).filter((object) => !stdout.includes(object));
   if (code === truth.code && missing.length === 0) return undefined;
   return `exit code ${code} for ${truth.code}, without [${missing}]: ${said.slice(0, 600)}`;
 }
 
 const reports = ['health', 'doctor', 'watch'];
-
-/** Shows a user without the tag monitoring its own virtual hosts, with a warning. */
-const ownLists = ['list_vhosts'];
 
 const namesIn = (output: string): readonly string[] => [...new Set(output.match(/sealed(-[a-z]+)?/g))];
