@@ -24,7 +24,7 @@ export interface Baseline {
   readonly messages: number | null;
   /** The part of `messages` that attached consumers were about to take. */
   readonly inFlight?: number;
-  /** Leaders by node, of queues and streams of every type. */
+  /** Leaders by node, of replicated queues and streams. */
   readonly leaders: Readonly<Record<string, number>>;
   readonly connections: number | null;
   readonly members: readonly string[];
@@ -72,7 +72,7 @@ export async function takeBaselineWithoutCount(
     leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
     ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
     messages: null,
-    leaders: leadersOf(queues),
+    leaders: countByNode(queues.filter(hasLeader)),
     connections: overview.object_totals?.connections ?? null,
     members: members.map(({ name }) => name).toSorted(),
     versions: Object.fromEntries(versions),
@@ -112,7 +112,12 @@ const expires = ({ arguments: args, effective_policy_definition: policy }: Queue
 
 const identityOf = ({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
-function leadersOf(queues: readonly Queue[]): Readonly<Record<string, number>> {
+/** A classic queue has a leader only if it has mirrors. */
+export const hasLeader = ({ type, slave_nodes: mirrors }: Queue): boolean =>
+  type === 'quorum' || type === 'stream' || (Array.isArray(mirrors) && mirrors.length > 0);
+
+/** Counts the queues that each node has or leads. */
+export function countByNode(queues: readonly Queue[]): Readonly<Record<string, number>> {
   const leaders: Record<string, number> = {};
   for (const { leader, node } of queues) {
     const at = leader ?? node;

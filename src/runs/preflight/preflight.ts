@@ -1,5 +1,6 @@
 import { messageOf } from '../../checks/finding.js';
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
+import { countByNode, hasLeader } from '../../checks/survey/baseline.js';
 import {
   customDataBase,
   initialProgress,
@@ -52,17 +53,18 @@ export async function makePlan(
     readBaseline(cluster, members, survey.queues),
     Promise.all(turns.map((surveyed) => standing(surveyed, options, survey))),
   ]);
-  const leaders = leadersByNode(survey);
+  const queues = survey.queues ?? [];
+  const leaders = countByNode(queues.filter(hasLeader));
   const nodes = turns
     .map((surveyed, index) =>
       nodePlan(
         surveyed,
         standings[index] ?? 'to-do',
-        survey.queues === undefined ? null : (leaders.get(surveyed.name) ?? 0),
+        survey.queues === undefined ? null : (leaders[surveyed.name] ?? 0),
       ),
     )
     .map((node) => (noted.had.has(node.name) ? { ...node, had: noted.had.get(node.name) } : node))
-    .toSorted(compareTurnOrder);
+    .toSorted(inTurnOrder(countByNode(queues)));
   const plan = {
     cluster: cluster.name,
     options,
@@ -75,10 +77,11 @@ export async function makePlan(
   return withBaseline({ plan, verdicts }, baseline);
 }
 
-/** Finished nodes need no turn. The node with the most leaders comes last, so that they move only once. */
-function compareTurnOrder(one: NodePlan, other: NodePlan): number {
+/** Finished nodes need no turn. The node with the most queues and leaders comes last, so that leaders move only once. */
+function inTurnOrder(queues: Readonly<Record<string, number>>): (one: NodePlan, other: NodePlan) => number {
+  const load = ({ name }: NodePlan) => queues[name] ?? 0;
   const rank = ({ standing }: NodePlan) => (standing === 'done' ? 0 : standing === 'half-way' ? 1 : 2);
-  return rank(one) - rank(other) || (one.leaders ?? 0) - (other.leaders ?? 0) || (one.name < other.name ? -1 : 1);
+  return (one, other) => rank(one) - rank(other) || load(one) - load(other) || (one.name < other.name ? -1 : 1);
 }
 
 /** Expands `mq2` to `rabbit@mq2`: later steps and the journal use full names. */
@@ -116,15 +119,6 @@ function nodePlan(surveyed: MemberSurvey, standing: NodeProgress, leaders: numbe
     ...(dataBase !== undefined && { dataBase }),
     ...(surveyed.disk?.freeLimit !== undefined && { diskFreeLimit: surveyed.disk.freeLimit }),
   };
-}
-
-function leadersByNode({ queues = [] }: Survey): ReadonlyMap<string, number> {
-  const leaders = new Map<string, number>();
-  for (const { leader, node } of queues) {
-    const at = leader ?? node;
-    if (at !== undefined) leaders.set(at, (leaders.get(at) ?? 0) + 1);
-  }
-  return leaders;
 }
 
 /** Runs all checks in parallel and applies the operator's overrides. A check that cannot run is a blocker. */

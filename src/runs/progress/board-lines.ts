@@ -65,7 +65,8 @@ function rowLine(row: NodeRow, ended: RunOutcome | undefined, now: number): Line
   }
   if (activity !== undefined && status !== 'to-do') return activeLine(name, activity, ended !== undefined, now);
   if (status === 'stopped') return { mark: '✗', name, state: 'half-way', time: '', words: '', tone: 'bad' };
-  const state = ended === undefined ? 'pending' : ended === 'aborted' ? 'as before' : 'untouched';
+  const state =
+    ended === undefined ? 'pending' : ended === 'aborted' || activity !== undefined ? 'as before' : 'untouched';
   return { mark: '·', name, state, time: '', words: '', tone: 'faint' };
 }
 

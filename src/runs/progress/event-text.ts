@@ -139,7 +139,11 @@ export function progressLines({ nodes, outcome }: RunEndedEvent, states: Readonl
   const lines = (['done', 'half-way', 'to-do'] as const).flatMap((standing) => {
     const names = Object.keys(nodes).filter((name) => nodes[name] === standing);
     const stateOf = (name: string) => (standing === 'half-way' ? states.get(name) : undefined);
-    return names.length === 0 ? [] : [group(words[standing], names, stateOf)];
+    // A node whose turn had begun may have been stopped and rolled back.
+    const byTitle = Map.groupBy(names, (name) =>
+      standing === 'to-do' && states.has(name) ? 'as before' : words[standing],
+    );
+    return [...byTitle].map(([title, some]) => group(title, some, stateOf));
   });
   return lines.join('\n');
 }

@@ -61,7 +61,7 @@ export interface SettingChange {
 export interface Plan {
   readonly cluster: string;
   readonly options: RunOptions;
-  /** In processing order: most leaders last. */
+  /** In processing order: most queues last. */
   readonly nodes: readonly NodePlan[];
   /** The members that were already missing, for a run that works without them. */
   readonly absent?: readonly string[];

@@ -7,7 +7,7 @@ import { api, member, verdictLines } from '../preflight/surveys.js';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };
 
-test('records durable queues that outlive their clients, all leaders and node versions', async () => {
+test('records durable queues that outlive their clients, the leaders of replicated queues and node versions', async () => {
   const queues = [
     { ...durable, vhost: '/', name: 'b', node: 'rabbit@mq1' },
     { ...durable, vhost: '/', name: 'a', type: 'quorum', exclusive: null, leader: 'rabbit@mq2', state: 'minority' },
@@ -21,7 +21,7 @@ test('records durable queues that outlive their clients, all leaders and node ve
   const cluster = { api: api({ queues }, '4.0.5') } as unknown as Cluster;
   expect(await takeBaseline(cluster, members)).toEqual({
     ...{ queues: ['/\0a', '/\0b'], leaderless: ['/\0a'], messages: null, connections: null },
-    leaders: { 'rabbit@mq1': 6, 'rabbit@mq2': 1 },
+    leaders: { 'rabbit@mq2': 1 },
     members: ['rabbit@mq1', 'rabbit@mq2'],
     versions: { 'rabbit@mq1': '4.0.5', 'rabbit@mq2': '4.0.5' },
   });

@@ -68,6 +68,13 @@ it('prints the first estimate of the time left at once', () => {
   ]);
 });
 
+it('does not call a node untouched that was stopped and rolled back', () => {
+  const events = pausedRun().map((event) =>
+    event.event === 'ended' ? { ...event, nodes: { ...event.nodes, 'rabbit@mq2': 'to-do' as const } } : event,
+  );
+  expect(shown(events)).toContain('\n  as before  rabbit@mq2\n  untouched  rabbit@mq3\n');
+});
+
 it('ends with the state of each node and the next step', () => {
   const text = shown(pausedRun());
   expect(text.slice(text.indexOf('12:16:'))).toBe(`12:16:20 rabbit@mq2  ended: paused

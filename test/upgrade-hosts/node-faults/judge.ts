@@ -109,7 +109,7 @@ export class Judge {
     if (listed === undefined || (this.row.fault === 'kill' && listed.running)) return;
     // A run that asks the lone node misses the others.
     const names = this.row.fault === 'partition' ? [victim.node, this.scene.witness.node] : [victim.node];
-    const sentences = lastWords.replace(/^ {2}(done|untouched) .*/gm, '');
+    const sentences = lastWords.replace(/^ {2}(done|untouched|as before) .*/gm, '');
     assert(
       names.some((name) => sentences.includes(name)),
       `it is silent on ${victim.node}`,
