@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
-import { ApiUnavailable } from '../api/errors.js';
+import { AccessRefused, ApiUnavailable, ownPermissionsHint } from '../api/errors.js';
 import {
   getListeners,
   getOverview,
@@ -10,11 +10,12 @@ import {
   type Listener,
   listenerPlace,
 } from '../api/overview.js';
+import { getCurrentUser, setsOwnPermissions } from '../api/users.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
-import { ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
+import { asUnknown, ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
 import { hideLogin } from '../text/hide-secrets.js';
 import { isSameCluster, listsConnection } from './same-cluster.js';
-import { AmqpSession, type SessionOptions } from './session.js';
+import { AmqpSession, refusedVhostCauses, type SessionOptions } from './session.js';
 
 export interface AmqpOptions extends SessionOptions {
   /** `amqp://HOST:PORT` or `amqps://HOST:PORT`, from --amqp-url. By default, the node that answers HTTP. */
@@ -45,7 +46,15 @@ export async function openAmqp(cluster: Cluster, options: AmqpOptions): Promise<
   const socket = await connect(endpoint, settings, options.signal);
   const id = randomUUID();
   const clusterName = options.isUnasked ? (overview.cluster_name ?? '') : undefined;
-  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, { ...options, id, clusterName });
+  const session = await AmqpSession.open(socket, hostAndPort(endpoint), login, { ...options, id, clusterName }).catch(
+    async (error: unknown) => {
+      if (!(error instanceof AccessRefused) || error.username !== settings.username) throw error;
+      if (!setsOwnPermissions(await getCurrentUser(cluster.api).catch(asUnknown))) throw error;
+      throw Object.assign(error, {
+        hint: `${refusedVhostCauses}\n${ownPermissionsHint(login.username, options.vhost)}`,
+      });
+    },
+  );
   let isRight = false;
   try {
     // With forwarded ports, the port that a node reports may lead to another broker.

@@ -1,6 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Message as AmqplibMessage, Channel, ChannelModel, ConfirmChannel } from 'amqplib';
+import { AccessRefused } from '../api/errors.js';
 import { onAbort } from '../async/on-abort.js';
 import {
   CheckFailed,
@@ -340,6 +341,10 @@ export class AmqpSession {
 /** amqplib reads only the tag of a message, so the messages need not stay in memory. */
 const withTag = (deliveryTag: number) => ({ fields: { deliveryTag } }) as AmqplibMessage;
 
+export const refusedVhostCauses =
+  'The user may lack permissions there, or the user or the virtual host may have reached max-connections.';
+
+/** `username` is empty with a token. */
 function loginError(cause: Error, where: string, vhost: string, username: string): CliError {
   if (/ACCESS.REFUSED|SASL mechanism/.test(cause.message))
     return new NotPermitted(`AMQP at ${where} refused the login that the HTTP API accepted`, {
@@ -347,10 +352,13 @@ function loginError(cause: Error, where: string, vhost: string, username: string
       cause,
     });
   if (/Expected ConnectionOpenOk/.test(cause.message))
-    return new NotPermitted(`AMQP at ${where} refused access to the virtual host "${vhost}"`, {
+    return new AccessRefused(`AMQP at ${where} refused access to the virtual host "${vhost}"`, {
+      username: username || undefined,
       hint: lines(
-        'The user may lack permissions there, or the user or the virtual host may have reached max-connections.',
-        `To set the permissions: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
+        refusedVhostCauses,
+        username === ''
+          ? `The token needs scopes such as rabbitmq.read:${encodeURIComponent(vhost)}/* and rabbitmq.write:${encodeURIComponent(vhost)}/*`
+          : `To set the permissions: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
       ),
       cause,
     });

@@ -58,12 +58,22 @@ export class NoTokenNow extends NotPermitted {}
 export class AccessRefused extends NotPermitted {
   /** Undefined with a token. */
   readonly username: string | undefined;
+  /** The user may set its own permissions. */
+  readonly isAdministrator: boolean;
 
-  constructor(message: string, facts: ErrorFacts & { readonly username: string | undefined }) {
+  constructor(
+    message: string,
+    facts: ErrorFacts & { readonly username: string | undefined; readonly isAdministrator?: boolean },
+  ) {
     super(message, facts);
     this.username = facts.username;
+    this.isAdministrator = facts.isAdministrator ?? false;
   }
 }
+
+/** The hint for an administrator who lacks permissions: the tag grants none. */
+export const ownPermissionsHint = (username: string, vhost: string): string =>
+  `The tag administrator gives no access to queues and exchanges. To give yourself all permissions there: ${commandToType('set_permissions', [username, '.*', '.*', '.*'], { vhost })}`;
 
 /** The error for virtual hosts in which the user has no permissions at all. `username` is undefined with a token. */
 export function closedVhostsError(

@@ -1,7 +1,7 @@
 import { type Items, prefetchFirstBatch } from '../async/items.js';
 import { DataError, NoSuchUser, NotFound } from '../errors.js';
 import { commandToType } from '../text/advice.js';
-import { AccessRefused, ApiRefused, ApiUnavailable } from './errors.js';
+import { AccessRefused, ApiRefused, ApiUnavailable, ownPermissionsHint } from './errors.js';
 import type { ManagementApi } from './management-api.js';
 import { whoAmI } from './users.js';
 
@@ -105,12 +105,21 @@ export async function withPermissionHint<T>(
     return await request;
   } catch (error) {
     if (!(error instanceof AccessRefused)) throw error;
-    const { username, message } = error;
-    throw new AccessRefused(message, { username, hint: permissionHint(username, vhost, rights), cause: error });
+    const { username, isAdministrator, message } = error;
+    throw new AccessRefused(message, {
+      username,
+      isAdministrator,
+      hint: permissionHint(error, vhost, rights),
+      cause: error,
+    });
   }
 }
 
-function permissionHint(username: string | undefined, vhost: string, rights: readonly RequiredPermission[]): string {
+function permissionHint(
+  { username, isAdministrator }: AccessRefused,
+  vhost: string,
+  rights: readonly RequiredPermission[],
+): string {
   const reserved = rights.find(({ right, name }) => right === 'configure' && isReservedName(name));
   if (reserved !== undefined)
     return `${reserved.kind} "${reserved.name}" is reserved for the server and cannot be changed`;
@@ -121,8 +130,10 @@ function permissionHint(username: string | undefined, vhost: string, rights: rea
   const needed = rights.map(
     ({ right, kind: of, name }) => `${right} for ${of} ${name === '' ? 'amq.default' : `"${name}"`}`,
   );
+  const need = `user "${username}" needs the permission ${needed.join(' and ')} in virtual host "${vhost}"`;
+  if (isAdministrator) return `${need}\n${ownPermissionsHint(username, vhost)}`;
   return [
-    `user "${username}" needs the permission ${needed.join(' and ')} in virtual host "${vhost}"`,
+    need,
     `to list permissions: ${commandToType('list_user_permissions', [username], { username: 'ADMINISTRATOR' })}`,
     `to set them: ${commandToType('set_permissions', [username, 'CONFIGURE', 'WRITE', 'READ'], { vhost, username: 'ADMINISTRATOR' })}`,
   ].join('\n');

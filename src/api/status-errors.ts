@@ -1,5 +1,5 @@
 import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.js';
-import { commandOnMachine, connectHelp, usesContainers } from '../text/advice.js';
+import { commandOnMachine, connectHelp, leftoverSecretHint, lines, usesContainers } from '../text/advice.js';
 import { hideSecrets } from '../text/hide-secrets.js';
 import {
   AccessRefused,
@@ -202,12 +202,18 @@ function explainUnauthorized(
   if (username === undefined) {
     return new LoginRefused(`${where} refused the token`, {
       credentialsGiven,
-      hint: 'the token has expired, has an unknown signing key or is for another audience (auth_oauth2.resource_server_id); see the node’s log',
+      hint: lines(
+        'the token has expired, has an unknown signing key or is for another audience (auth_oauth2.resource_server_id); see the node’s log',
+        leftoverSecretHint('token'),
+      ),
     });
   }
   return new LoginRefused(`${where} refused the login of ${user}`, {
     credentialsGiven,
-    hint: `the user name (--username) or the password is wrong; for their sources: ${connectHelp}`,
+    hint: lines(
+      leftoverSecretHint('password'),
+      `the user name (--username) or the password is wrong; for their sources: ${connectHelp}`,
+    ),
   });
 }
 

@@ -146,3 +146,7 @@ export async function getCurrentUser(api: ManagementApi): Promise<CurrentUser> {
   const list = typeof tags === 'string' ? tags.split(',').filter(Boolean) : tags;
   return { name, tags: list, ...(is_internal_user === false && { isExternal: true }) };
 }
+
+/** True for an administrator whose permissions the broker stores itself, unlike those from LDAP or a token. */
+export const setsOwnPermissions = (user: CurrentUser | undefined): boolean =>
+  user?.tags.includes('administrator') === true && !user.isExternal;

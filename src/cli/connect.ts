@@ -173,9 +173,10 @@ export function leavesNodeOpen({ nodeGiven, nodes }: Settings): boolean {
 export function adviceRoute(flags: GlobalFlags, settings: Settings): AdviceRoute {
   const address = flags.url === undefined ? undefined : splitUrl(flags.url, (why) => new UsageError(why));
   const username = flags.username ?? address?.username;
-  const user = settings.nodes[0].api.username;
+  const { username: user, password, token } = settings.nodes[0].api;
   return {
     namesRootVhost: settings.hasDefaultVhosts,
+    secretVariable: /^environment (\w+)$/.exec((token.value === undefined ? password : token).origin)?.[1],
     userFrom: user.value === undefined ? undefined : user.origin,
     cluster: [
       ...toArgv({ '--config': flags.config, '-C': flags.cluster, '--ca': flags.ca }),

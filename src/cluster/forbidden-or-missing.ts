@@ -1,9 +1,9 @@
-import { AccessRefused, closedVhostsError } from '../api/errors.js';
+import { AccessRefused, closedVhostsError, ownPermissionsHint } from '../api/errors.js';
 import { type ManagementApi, path, type RequestOptions, vhostOfPath } from '../api/management-api.js';
 import { getOverview } from '../api/overview.js';
-import { type CurrentUser, getCurrentUser } from '../api/users.js';
+import { type CurrentUser, getCurrentUser, setsOwnPermissions } from '../api/users.js';
 import { listVhosts } from '../api/vhosts.js';
-import { NotFound } from '../errors.js';
+import { asUnknown, NotFound } from '../errors.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { aroundRequests } from './retry.js';
 import { canSeeAllObjects } from './visibility.js';
@@ -20,8 +20,15 @@ export function tellingForbiddenFromMissing(api: ManagementApi, username: string
       return await send();
     } catch (error) {
       const vhost = vhostOfPath(target);
-      if (!(error instanceof NotFound) || vhost === undefined) throw error;
+      if (vhost === undefined) throw error;
       const asked = withLimits(api, options);
+      if (error instanceof AccessRefused && username !== undefined) {
+        user ??= await getCurrentUser(asked).catch(asUnknown);
+        if (!setsOwnPermissions(user)) throw error;
+        const hint = ownPermissionsHint(username, vhost);
+        throw new AccessRefused(error.message, { username, isAdministrator: true, hint, cause: error });
+      }
+      if (!(error instanceof NotFound)) throw error;
       user ??= await getCurrentUser(asked);
       const access = await accessTo(asked, user, vhost);
       if (access === 'not the cause') throw error;

@@ -17,6 +17,8 @@ export interface AdviceRoute {
   readonly otherNode: readonly string[];
   /** Where the user name for HTTP was found: `clusters.prod in /home/ann/config.toml:7`. */
   readonly userFrom?: string | undefined;
+  /** The variable that has the password or token, if one overrides the config file. */
+  readonly secretVariable?: string | undefined;
   /** True if a command without -p may use another virtual host than `/`. */
   readonly namesRootVhost?: boolean | undefined;
 }
@@ -35,6 +37,11 @@ export const lines = (...texts: readonly (string | false | undefined)[]): string
 
 /** Returns where the login user is configured, or undefined if none is. */
 export const usernameOrigin = (): string | undefined => route.userFrom;
+
+/** Says that a refused password or token came from the environment, if it did. */
+export const leftoverSecretHint = (secret: 'password' | 'token'): string | undefined =>
+  route.secretVariable &&
+  `The ${secret} comes from the variable ${route.secretVariable}, which overrides the config file. If it is meant for another cluster or user, unset it.`;
 
 /** Options by name: `{ node: 'rabbit@mq1', to: '4.0.9', 'take-over': true }`. Undefined and false values are omitted. */
 export type AdviceOptions = Readonly<Record<string, string | readonly string[] | boolean | undefined>>;
