@@ -28,6 +28,12 @@ export function connectionItems(api: ManagementApi, columns?: readonly string[])
   return streamItems(api, path`connections`, { columns: columnList(columns) });
 }
 
+/** Selects the connections or channels of one virtual host, or all of them. They need the column `vhost`. */
+export const inVhost =
+  (wanted: string | undefined) =>
+  ({ vhost }: { readonly vhost?: string }): boolean =>
+    wanted === undefined || vhost === wanted;
+
 /** A client's connection, of any protocol. */
 export interface ClientConnection {
   /** `10.0.0.1:51234 -> 10.0.0.2:5672`. */

@@ -8,6 +8,7 @@ import type { Flag } from './flags/input.js';
 /** What the bridge needs of the table of commands. */
 interface KnownCommands {
   readonly names: readonly string[];
+  readonly tool?: string;
   describe(name: string): Record<'valueOptions' | 'shortSwitches', readonly string[]> | undefined;
 }
 
@@ -22,7 +23,7 @@ export interface CommandLine {
 /** Takes the command's name out of the line. Options may precede it, and may separate the two words of `plugins list`. */
 export function splitCommandLine(argv: readonly string[], table: KnownCommands): CommandLine {
   // A command's own switch may have the letter of a global option that takes a value, and may precede its name.
-  for (const name of argv.filter((word) => table.names.includes(word))) {
+  for (const name of argv.map((word) => respelled(word, table)).filter((word) => table.names.includes(word))) {
     const ownSwitches = table.describe(name)?.shortSwitches.filter((letter) => globalValueOptions.has(letter)) ?? [];
     const line = ownSwitches.length === 0 ? undefined : firstWord(argv, table, ownSwitches);
     if (line?.name === name) return line;
@@ -52,7 +53,15 @@ function firstWord(argv: readonly string[], table: KnownCommands, ownSwitches: r
       ]);
     if (takesNextWord(word, new Set([...valueOptions].filter((option) => !ownSwitches.includes(option))))) at++;
   }
-  return { name: argv[at], argv: argv.toSpliced(at, 1), before: Math.min(at, argv.length) };
+  const word = argv[at];
+  return { name: word && respelled(word, table), argv: argv.toSpliced(at, 1), before: Math.min(at, argv.length) };
+}
+
+/** `list-queues` means `list_queues`, and `describe_queue` means `describe-queue`, except under a node tool's name. */
+function respelled(word: string, { names, tool }: KnownCommands): string {
+  if (tool !== undefined || !/^[a-z\d]+[-_]/.test(word) || names.includes(word)) return word;
+  const dashed = word.replaceAll('_', '-');
+  return names.flatMap((name) => name.split(' ')).find((known) => known.replaceAll('_', '-') === dashed) ?? word;
 }
 
 const globalValueOptions = valueOptionsOf(globalFlags);
@@ -67,6 +76,8 @@ export interface BridgedLine {
   readonly args: readonly string[];
   /** Options that the command lacks. oclif would parse their values as arguments and could show a password in the error. */
   readonly unknown: readonly string[];
+  /** The names of options whose value a later, different value has replaced. */
+  readonly replaced: readonly string[];
 }
 
 /**
@@ -79,6 +90,7 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
   const options = new Map<string, string>();
   const args: string[] = [];
   const unknown = new Set<string>();
+  const replaced: string[] = [];
   let lacksValue: string | undefined;
   for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
     if (!/^-./s.test(word) || /^-\d+(\.\d+)?$/.test(word)) {
@@ -101,12 +113,16 @@ export function forOclif(argv: readonly string[], flags: Flags, verbatim = false
         if (value === undefined || isOption) lacksValue ??= `--${name}`;
         else if (flags[name]?.multiple)
           options.set(`${name} ${options.size}`, spellOption(name, value, flags, undefined));
-        else options.set(name, spellOption(name, value, flags, options.get(name)));
+        else {
+          const spelled = spellOption(name, value, flags, options.get(name));
+          if (!flags[name]?.accumulates && (options.get(name) ?? spelled) !== spelled) replaced.push(name);
+          options.set(name, spelled);
+        }
       }
     }
   }
-  if (lacksValue !== undefined) return { options: [lacksValue], args: [], unknown: [...unknown] };
-  return { options: [...options.values()], args: [...args, ...rest], unknown: [...unknown] };
+  if (lacksValue !== undefined) return { options: [lacksValue], args: [], unknown: [...unknown], replaced };
+  return { options: [...options.values()], args: [...args, ...rest], unknown: [...unknown], replaced };
 }
 
 const spellOption = (name: string, value: string, flags: Flags, earlier: string | undefined): string =>

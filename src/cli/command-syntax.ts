@@ -11,6 +11,12 @@ export const takesSecret = (command: CommandClass): boolean => Object.values(com
 export const usesPattern = (command: CommandClass, flags: Readonly<Record<string, unknown>>): boolean =>
   command.takesPattern && flags.pattern !== undefined;
 
+/** True if the command was given a -p that its node tool would ignore. */
+export const narrowsVhost = (command: CommandClass, flags: Readonly<Record<string, unknown>>): boolean =>
+  command.flags.vhost?.narrows === true && flags.vhost !== undefined;
+
+export const takesRetry = (command: CommandClass): boolean => command.takesRetry ?? command.needs.via !== 'cluster';
+
 /** Returns the command's own options, plus the multi-node and list options that BaseCommand handles. */
 export function ownFlags(command: CommandClass): Flags {
   return {

@@ -94,6 +94,8 @@ export interface CommandSpec {
   readonly returnsRows: boolean;
   /** The columns of `--output wide` if the user names none, separated by spaces. HTTP must have them in every version. */
   readonly wideColumns?: string;
+  /** Replaces default columns that need the node tool, on a terminal and with a -p that `narrows`. */
+  readonly httpColumns?: string;
   /** Uses the pager on a terminal. */
   readonly paged: boolean;
   readonly formatter?: 'table' | 'pretty_table' | 'string' | 'encrypted_conf_value';

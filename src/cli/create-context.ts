@@ -78,7 +78,7 @@ export function createContext(
     get givenOptions() {
       return Object.entries(command.flags)
         .filter(([name, flag]) =>
-          name === 'vhost' && settings.vhost ? input.namesVhost : !isDeepStrictEqual(input.flags[name], flag.default),
+          name === 'vhost' ? input.namesVhost : !isDeepStrictEqual(input.flags[name], flag.default),
         )
         .map(([name]) => name);
     },

@@ -11,7 +11,7 @@ export function withDefaultVhost(command: CommandClass, input: ParsedInput, { vh
   if (vhost === undefined || input.namesVhost || !(flag?.default === '/' || flag?.defaultsToRoot)) return input;
   if (['all-vhosts', 'across-all-vhosts', 'global'].some((name) => flags[name] === true)) return input;
   // health looks at all virtual hosts, and -p belongs only to its --queues.
-  if (flag.belongsTo !== undefined && flags[flag.belongsTo] === undefined) return input;
+  if (flag.belongsTo?.every((name) => flags[name] === undefined)) return input;
   // For an open run, -p selects among the runs.
   const first = Object.entries(command.args).flatMap(([name, arg]) => (arg.takesAction ? [args[name]].flat() : []))[0];
   if (operationActions.some((action) => action === first && action !== 'run' && action !== 'plan')) return input;

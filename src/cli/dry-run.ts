@@ -3,6 +3,7 @@ import { forOclif } from './bridge.js';
 import { allFlags } from './command-syntax.js';
 import { asArguments, asTyped, lineToRetype } from './corrected-line.js';
 import { operationActions } from './flags/rolling.js';
+import { hasEffect } from './idle-options.js';
 import type { Invocation } from './invocation.js';
 
 /** Returns the text for a --dry-run that does nothing. For an operation, it gives the command that asks the cluster. */
@@ -41,7 +42,9 @@ function previewOf({ command, name, input }: Invocation, argv: readonly string[]
     return { name: other, options: lacksVhost ? [...kept, `--vhost=${input.flags.vhost}`] : kept, args };
   }
   const action = operationActions.find((known) => known === args[0]);
-  return { name: `${name} ${previews[action ?? 'run']}`, options, args: args.slice(action === undefined ? 0 : 1) };
+  const preview = previews[action ?? 'run'];
+  const kept = options.filter((option) => hasEffect(command, [preview], nameOf(option)));
+  return { name: `${name} ${preview}`, options: kept, args: args.slice(action === undefined ? 0 : 1) };
 }
 
 /** An open run would block a plan with its lock. */

@@ -35,12 +35,15 @@ export function fallbackReason(error: unknown, command: CommandClass, apiOnly: b
 
 const isGuestRefused = (error: CliError): boolean => 'credentialsGiven' in error && error.credentialsGiven === false;
 
-/** With --api-only, NotOverHttp is final. Adds a hint to drop the option. */
-export function addApiOnlyHint(error: unknown): unknown {
+/** With --api-only or a -p that `narrows`, NotOverHttp is final. Adds a hint to drop the option. */
+export function addApiOnlyHint(error: unknown, isNarrowed = false): unknown {
   if (!(error instanceof NotOverHttp) || error.hint !== undefined) return error;
   // Another user could do this over HTTP, so the permission error is more useful.
   if (error.cause instanceof NotPermitted) return error.cause;
-  return new NotOverHttp(error.message, { hint: 'Omit --api-only to use the node tool.', cause: error });
+  const hint = isNarrowed
+    ? 'Only the node tool can do this, and it ignores -p. Without -p, the command covers all virtual hosts.'
+    : 'Omit --api-only to use the node tool.';
+  return new NotOverHttp(error.message, { hint, cause: error });
 }
 
 interface ForwardOptions extends NodeToolOptions {

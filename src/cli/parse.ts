@@ -6,6 +6,8 @@ import type { Arguments, CommandClass, Flags } from './command.js';
 import { allFlags, takesSecret, usageLine } from './command-syntax.js';
 import { type GlobalFlags, requestedFormatter } from './flags/global.js';
 import { type Flag, flag, type OptionFlag, rabbitctlOnly } from './flags/input.js';
+import { withoutIdleOptions } from './idle-options.js';
+import { invokedTool } from './program.js';
 
 export interface ParsedInput {
   readonly args: Readonly<Record<string, unknown>>;
@@ -21,18 +23,24 @@ export interface ParsedInput {
 }
 
 /** Parses the arguments after the command name: the bridge first, then oclif's parser. Throws UsageError or DataError. */
-export async function parseInput(command: CommandClass, name: string, argv: readonly string[]): Promise<ParsedInput> {
+export async function parseInput(
+  command: CommandClass,
+  name: string,
+  argv: readonly string[],
+  onTerminal = false,
+): Promise<ParsedInput> {
   const beforeDashes = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv;
   // Every command accepts `--help --all`.
   const takesAll = beforeDashes.includes('--help') || beforeDashes.includes('-?');
   const flags = { ...(takesAll && { all: rabbitctlOnly(flag('show the full help')) }), ...allFlags(command) };
   const verbatim = Object.values(command.args).some((arg) => arg.verbatim);
-  const line = withWideColumns(command, fileAsArgument(command.args, forOclif(argv, flags, verbatim)));
-  if (line.unknown.length > 0) {
+  const typed = fileAsArgument(command.args, forOclif(argv, flags, verbatim));
+  if (typed.unknown.length > 0) {
     const { invalidOptions } = await import('./unknown-option.js');
-    throw invalidOptions(command, name, line.unknown);
+    throw invalidOptions(command, name, typed);
   }
-  const wantsHelp = line.options.includes('--help');
+  const wantsHelp = typed.options.includes('--help');
+  const line = wantsHelp ? typed : withOtherColumns(command, withoutIdleOptions(command, name, typed), onTerminal);
   const words = wantsHelp || line.args.length === 0 ? [] : ['--', ...line.args];
   const parsed = await Parser.parse([...line.options, ...words], {
     flags: mapValues(flags, flagForParser),
@@ -64,10 +72,15 @@ export function hasSwitch(command: CommandClass, argv: readonly string[], name: 
 const mapValues = <A, B>(record: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> =>
   Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
 
-/** `--output wide` shows more columns, unless the user names some. */
-function withWideColumns({ wideColumns }: CommandClass, line: BridgedLine): BridgedLine {
-  if (wideColumns === undefined || line.args.length > 0 || !line.options.includes('--output=wide')) return line;
-  return { ...line, args: wideColumns.split(' ') };
+/** Unless the user names columns, `--output wide` shows more, and a table on a terminal shows no pids. */
+function withOtherColumns(command: CommandClass, line: BridgedLine, onTerminal: boolean): BridgedLine {
+  const has = (pattern: RegExp) => line.options.some((option) => pattern.test(option));
+  const isForPeople = onTerminal && invokedTool() === undefined && !has(/^--(output=|formatter=|json$)/);
+  const needsHttp = command.flags.vhost?.narrows && has(/^--vhost=/);
+  const columns =
+    (has(/^--output=wide$/) ? command.wideColumns : undefined) ??
+    (isForPeople || needsHttp ? command.httpColumns : undefined);
+  return columns === undefined || line.args.length > 0 ? line : { ...line, args: columns.split(' ') };
 }
 
 /** rabbitmqadmin has `--file backup.json` where rabbitmqctl has an argument. */

@@ -3,7 +3,7 @@ import { Retry } from '../cluster/retry.js';
 import { hasNotConnected } from '../cluster/tool-connection.js';
 import { MissingProgram, Unavailable, UsageError } from '../errors.js';
 import type { PassThroughResult, Sink } from '../format/result.js';
-import type { CommandClass } from './command.js';
+import { takesRetry } from './command-syntax.js';
 import type { Invocation } from './invocation.js';
 import { onManyNodes } from './many-nodes.js';
 import { neverStarted, throwIfNodeDown } from './node-tool-failover.js';
@@ -23,8 +23,6 @@ export function createRetry({
   if (command.tool === undefined || onManyNodes(command, flags)) retry.commit();
   return retry;
 }
-
-const takesRetry = (command: CommandClass): boolean => command.takesRetry ?? command.needs.via !== 'cluster';
 
 /** Applies --retry to a call of the node tool. A call that has printed anything or may have written is final. */
 export function retryingTool(tool: PassThroughResult, node: Node, invocation: Invocation): PassThroughResult {

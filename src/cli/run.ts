@@ -7,7 +7,7 @@ import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import type { Banner, CommandInstance } from './command.js';
-import { takesSecret, usesPattern } from './command-syntax.js';
+import { narrowsVhost, takesSecret, usesPattern } from './command-syntax.js';
 import { createContext, type SharedState } from './create-context.js';
 import { acceptingRefusals } from './existence.js';
 import { isErrorAfterBanner } from './failure.js';
@@ -113,7 +113,7 @@ export class Run {
           ),
         );
       if (isErrorAfterBanner(error)) await this.#banner(instance);
-      throw command.tool === undefined ? error : addApiOnlyHint(error);
+      throw command.tool === undefined ? error : addApiOnlyHint(error, narrowsVhost(command, input.flags));
     }
   }
 
@@ -251,6 +251,7 @@ export class Run {
     const { command, input, settings } = this.#invocation;
     // --all-vhosts has a fallback of its own: the same arguments would list only one virtual host.
     if (this.#rowsPrinted || listsAllVhosts(this.#invocation) || usesPattern(command, input.flags)) return undefined;
+    if (narrowsVhost(command, input.flags)) return undefined;
     return fallbackReason(error, command, settings.apiOnly.value);
   }
 
@@ -314,6 +315,7 @@ function allVhostsBanner({ command, input }: Invocation): string | undefined {
 const listsAllVhosts = (invocation: Invocation): boolean => allVhostsBanner(invocation) !== undefined;
 
 function listsOneVhost({ command, input }: Invocation): boolean {
+  if (narrowsVhost(command, input.flags)) return command.returnsRows;
   const flag: AllVhostsFlag | undefined = command.flags['all-vhosts'];
   return flag?.banner !== undefined && input.flags['all-vhosts'] !== true && input.flags.global !== true;
 }

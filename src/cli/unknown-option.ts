@@ -1,13 +1,14 @@
 import { UsageError } from '../errors.js';
 import { commandToType } from '../text/advice.js';
 import { editDistance, nearest } from '../text/nearest.js';
-import { isGlobalOption, splitCommandLine } from './bridge.js';
+import { type BridgedLine, isGlobalOption, splitCommandLine } from './bridge.js';
 import type { CommandClass } from './command.js';
 import { translateSynonym } from './command-synonyms.js';
 import { allFlags, takesSecret, usageLine } from './command-syntax.js';
 import type { CommandTable } from './command-table.js';
 import { globalFlags } from './flags/global.js';
 import type { Flag } from './flags/input.js';
+import { mayOffer } from './idle-options.js';
 
 /**
  * Returns the error for an unknown option whose value was mistaken for the command: `--password secret list_users`.
@@ -33,7 +34,7 @@ export function unknownGlobalOption(argv: readonly string[]): UsageError | undef
   );
   const typed = unknown === undefined ? undefined : optionName(unknown);
   if (typed === undefined) return undefined;
-  const suggestion = typed === 'v' ? 'version' : nearest(typed, ['version', ...Object.keys(globalFlags)]);
+  const suggestion = typed === 'v' ? 'version' : nearest(typed, ['version', ...offeredGlobals().map(([name]) => name)]);
   const hint = hintWithoutCommand(typed) ?? (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(
     `no command was specified, and ${unknown?.replace(/=.*/s, '')} is not a global option`,
@@ -42,23 +43,27 @@ export function unknownGlobalOption(argv: readonly string[]): UsageError | undef
 }
 
 /** The error for options that the command lacks, with the likeliest option that it has. */
-export function invalidOptions(command: CommandClass, name: string, unknown: readonly string[]): UsageError {
+export function invalidOptions(command: CommandClass, name: string, { unknown, args }: BridgedLine): UsageError {
   const usage = usageLine(name, command);
-  const known = Object.entries(allFlags(command)).flatMap(([key, flag]) =>
-    flag.type === 'boolean' && flag.allowNo ? [key, `no-${key}`] : [key],
-  );
+  const known = Object.entries(allFlags(command))
+    .filter(([key]) => mayOffer(command, args, key))
+    .flatMap(([key, flag]) => (flag.type === 'boolean' && flag.allowNo ? [key, `no-${key}`] : [key]));
+  const own = known.filter((key) => key in command.flags);
   const typed = optionName(String(unknown[0])) ?? '';
   // rabbitmqadmin's --type is --queue-type here.
-  const habit = sameOptions.get(typed)?.find((own) => known.includes(own));
+  const habit = sameOptions.get(typed)?.find((key) => known.includes(key));
   const suggestion =
-    habit ?? Object.keys(command.flags).find((own) => own.endsWith(`-${typed}`)) ?? nearest(typed, known);
+    habit ??
+    own.find((key) => key.endsWith(`-${typed}`)) ??
+    own.find((key) => key.startsWith(`${typed}-`)) ??
+    nearest(typed, known);
   // A password that begins with a dash looks like an option: it must not be shown.
   const shown = unknown
     .filter((word) => !takesSecret(command) || foreignOptionHints.has(optionName(word) ?? ''))
     .map((word) => word.replace(/=.*/s, ''));
   const guess =
     hintOfCommand(command, name, typed) ??
-    foreignOptionHints.get(typed) ??
+    (typed === 'V' && !known.includes('vhost') ? undefined : foreignOptionHints.get(typed)) ??
     (suggestion === undefined ? undefined : `Did you mean --${suggestion}?`);
   return new UsageError(`invalid options for this command${shown.length === 0 ? '' : `: ${shown.join(', ')}`}`, {
     hint: guess === undefined ? usage : `${guess}\n${usage}`,
@@ -110,8 +115,12 @@ function beginsWithCommand(words: readonly string[], table: CommandTable): boole
   );
 }
 
+/** Without a command, -p may be the command's own. */
+const offeredGlobals = () =>
+  Object.entries<Flag>(globalFlags).filter(([name, flag]) => !flag.ignored || name === 'vhost');
+
 const globalValueOptionNames = () =>
-  Object.entries<Flag>(globalFlags)
+  offeredGlobals()
     .filter(([, { type }]) => type === 'option')
     .map(([name]) => name);
 

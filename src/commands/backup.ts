@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, rabbitctlOnly } from '../cli/flags/input.js';
+import { belongsTo, flag, rabbitctlOnly } from '../cli/flags/input.js';
 import { backupArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
@@ -29,6 +29,11 @@ export default class Backup extends BaseCommand<typeof Backup> {
     cold: rabbitctlOnly(flag('include the data directories: stop, copy and start one node at a time')),
     'with-secrets': rabbitctlOnly(flag('include private keys and the Erlang cookie')),
     ...coldBackupFlags,
+    soak: belongsTo(['cold'], coldBackupFlags.soak),
+    'hook-before': belongsTo(['cold'], coldBackupFlags['hook-before']),
+    'hook-after': belongsTo(['cold'], coldBackupFlags['hook-after']),
+    'sync-mirrors': belongsTo(['cold'], coldBackupFlags['sync-mirrors']),
+    'keep-connections': belongsTo(['cold'], coldBackupFlags['keep-connections']),
     ...timeoutFlag(backupSpec),
     ...overrideFlags(backupSpec),
   };

@@ -1,6 +1,6 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/flags/input.js';
+import { flag, overriddenBy, text, vhost } from '../cli/flags/input.js';
 import { checksAllQueues } from '../cli/support/access.js';
 import { wholeHealthCheck } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
@@ -20,7 +20,10 @@ export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseComm
   static override readonly target = 'node';
   static override allNodes = true;
   static override args = { pattern: text('regular expression for queue names') };
-  static override flags = { vhost, 'across-all-vhosts': flag('check all virtual hosts') };
+  static override flags = {
+    vhost: overriddenBy('across-all-vhosts', vhost),
+    'across-all-vhosts': flag('check all virtual hosts'),
+  };
   static override examples = ["rabbitctl check_for_quorum_queues_without_an_elected_leader --across-all-vhosts '.*'"];
 
   override banner(): Banner {

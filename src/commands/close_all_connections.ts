@@ -1,6 +1,6 @@
 import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, integer, milliseconds, text, vhost } from '../cli/flags/input.js';
+import { flag, integer, milliseconds, overriddenBy, text, vhost } from '../cli/flags/input.js';
 import { closeConnections } from '../cli/support/client-connections.js';
 import { okValue } from '../cli/support/ok-value.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';
@@ -18,9 +18,9 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
   static override risky = true;
   static override args = { explanation: text('reason sent to the clients') };
   static override flags = {
-    vhost,
+    vhost: overriddenBy('global', vhost),
     global: flag('close connections to the node in all virtual hosts'),
-    limit: integer('maximum to close in the virtual host; 0 means all', 0),
+    limit: overriddenBy('global', integer('maximum to close in the virtual host; 0 means all', 0)),
     'per-connection-delay': milliseconds('milliseconds to wait after each connection', 0),
   };
   static override examples = ['rabbitctl close_all_connections -p shop --limit 100 "moving to another cluster"'];

@@ -1,7 +1,8 @@
-import { listUserConnections } from '../api/connections.js';
+import { inVhost, listUserConnections } from '../api/connections.js';
 import { mapNotFound } from '../api/refusals.js';
+import { checkVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
+import { narrowingVhost, text } from '../cli/flags/input.js';
 import { closeConnections } from '../cli/support/client-connections.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
@@ -16,17 +17,22 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   static override hasData = false;
   static override risky = true;
   static override args = { username: text('name of the user'), explanation: text('reason sent to the clients') };
+  static override flags = { vhost: narrowingVhost };
   static override examples = ["rabbitctl close_all_user_connections alice 'the queue moved'"];
 
   override banner(): Banner {
-    return `Closing connections of user ${this.args.username}, reason: ${this.args.explanation}...`;
+    const where = this.flags.vhost === undefined ? '' : ` in vhost ${this.flags.vhost}`;
+    return `Closing connections of user ${this.args.username}${where}, reason: ${this.args.explanation}...`;
   }
 
   async run(): Promise<Result> {
     const { signal, version } = this.context;
     const { username, explanation } = this.args;
+    const { vhost } = this.flags;
+    if (vhost !== undefined) await checkVhost(this.cluster.api, vhost);
     await closeConnections(this.cluster, {
-      list: () => mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError),
+      list: async () =>
+        (await mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError)).filter(inVhost(vhost)),
       rabbitmq: (await version()).rabbitmq,
       explanation,
       signal,

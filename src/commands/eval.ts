@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { requestedFormatter } from '../cli/flags/global.js';
-import { optional, text, words } from '../cli/flags/input.js';
+import { boundVhost, optional, text, words } from '../cli/flags/input.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { readText } from '../text/text-lines.js';
@@ -17,6 +17,7 @@ export default class Eval extends NodeToolCommand<typeof Eval> {
     expression: optional(text('Erlang expression ending in a full stop; if omitted, read from stdin')),
     arguments: words('values for _1, _2 … in the expression'),
   };
+  static override flags = { vhost: boundVhost };
   static override examples = ["rabbitctl -n rabbit@mq1 eval 'rabbit_networking:active_listeners().'"];
 
   override validate(): void {

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
+import { boundVhost, text } from '../cli/flags/input.js';
 
 export default class EvalFile extends NodeToolCommand<typeof EvalFile> {
   static override readonly section = 'operations';
@@ -9,5 +9,6 @@ export default class EvalFile extends NodeToolCommand<typeof EvalFile> {
   static override allNodes = true;
   static override modifiesNode = true;
   static override args = { file_path: text("file on the node's machine, readable by the rabbitmq user") };
+  static override flags = { vhost: boundVhost };
   static override examples = ['rabbitctl -n rabbit@mq1 eval_file check.erl'];
 }

@@ -1,5 +1,5 @@
 import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, text } from '../cli/flags/input.js';
+import { boundVhost, flag, text } from '../cli/flags/input.js';
 
 export default class Exec extends NodeToolCommand<typeof Exec> {
   static override readonly section = 'operations';
@@ -9,6 +9,6 @@ export default class Exec extends NodeToolCommand<typeof Exec> {
   static override allNodes = true;
   static override modifiesNode = true;
   static override args = { elixir_expression: text('Elixir code') };
-  static override flags = { offline: flag('do not contact the node') };
+  static override flags = { vhost: boundVhost, offline: flag('do not contact the node') };
   static override examples = ["rabbitctl -n rabbit@mq1 exec 'node()'"];
 }

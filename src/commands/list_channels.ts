@@ -1,7 +1,7 @@
-import { channelItems } from '../api/connections.js';
-import { prefetchFirstBatch } from '../async/items.js';
+import { channelItems, inVhost } from '../api/connections.js';
+import { mapBatches, prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf } from '../cli/flags/input.js';
+import { columnsOf, narrowingVhost } from '../cli/flags/input.js';
 import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../cli/support/columns/clients.js';
 import { requireRates } from '../cli/support/columns/rates.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
@@ -15,9 +15,11 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override wideColumns =
     'name user vhost consumer_count prefetch_count messages_unacknowledged messages_unconfirmed confirm';
+  static override httpColumns = 'name user vhost consumer_count messages_unacknowledged';
   static override ownColumns = Object.keys(ownChannelColumns);
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(channelColumns), defaultChannelColumns) };
+  static override flags = { vhost: narrowingVhost };
   static override examples = [
     'rabbitctl list_channels name user consumer_count messages_unacknowledged',
     'rabbitctl list_channels name user publish_rate unroutable_rate --sort -publish_rate',
@@ -28,13 +30,15 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
   }
 
   override banner(): Banner {
-    return 'Listing channels ...';
+    return `Listing channels${this.flags.vhost === undefined ? '' : ` in vhost ${this.flags.vhost}`} ...`;
   }
 
   async run(): Promise<Result> {
     await requireRates(this.cluster.api, this.args.columns);
-    return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) =>
-      ownItems(this.context, 'channels', prefetchFirstBatch(channelItems(this.cluster.api, fields))),
-    );
+    return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) => {
+      const all = channelItems(this.cluster.api, [...new Set([...fields, 'vhost'])]);
+      const wanted = mapBatches(all, (batch) => batch.filter(inVhost(this.flags.vhost)));
+      return ownItems(this.context, 'channels', prefetchFirstBatch(wanted));
+    });
   }
 }

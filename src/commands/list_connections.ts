@@ -1,7 +1,7 @@
 import { type Connection, connectionItems } from '../api/connections.js';
 import { mapBatches, prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, flag, rabbitctlOnly } from '../cli/flags/input.js';
+import { columnsOf, flag, narrowingVhost, rabbitctlOnly } from '../cli/flags/input.js';
 import { clientRows, namingUnlisted } from '../cli/support/client-rows.js';
 import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../cli/support/columns/clients.js';
 import { requireRates } from '../cli/support/columns/rates.js';
@@ -20,6 +20,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(connectionColumns), defaultConnectionColumns) };
   static override flags = {
+    vhost: narrowingVhost,
     'group-clients': rabbitctlOnly(
       flag(
         'one row for each user, host and connection name, of any protocol, with counts and rates; implies --api-only',
@@ -39,21 +40,22 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   }
 
   override banner(): Banner {
-    return 'Listing connections ...';
+    return `Listing connections${this.flags.vhost === undefined ? '' : ` in vhost ${this.flags.vhost}`} ...`;
   }
 
   async run(): Promise<Result> {
-    const { cluster, note } = this.context;
+    const { cluster, flags, note } = this.context;
     if (this.flags['group-clients']) {
-      const clients = await clientRows(cluster.api, note);
+      const clients = await clientRows(cluster.api, note, flags.vhost);
       return { ...clients, rows: await ownList(this.context, 'connections', Promise.resolve(clients.rows)) };
     }
     await requireRates(cluster.api, this.args.columns);
     return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
       const all = namingUnlisted(
         cluster.api,
-        connectionItems(cluster.api, [...new Set([...fields, 'name', 'type', 'protocol'])]),
+        connectionItems(cluster.api, [...new Set([...fields, 'name', 'type', 'protocol', 'vhost'])]),
         note,
+        flags.vhost,
       );
       return ownItems(
         this.context,

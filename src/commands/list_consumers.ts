@@ -19,6 +19,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override summary = 'Lists the consumers of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
+  static override httpColumns = 'queue_name consumer_tag ack_required prefetch_count active';
   static override ownColumns = Object.keys(ownConsumerColumns);
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(allColumns), defaultConsumerColumns) };

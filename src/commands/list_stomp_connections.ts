@@ -1,5 +1,5 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, verbose } from '../cli/flags/input.js';
+import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
 import { listPluginConnections } from '../cli/support/client-connections.js';
 import { stompColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
@@ -13,7 +13,7 @@ export default class ListStompConnections extends ListCommand<typeof ListStompCo
   static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_stomp' };
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(stompColumns), ['session_id', 'conn_name']) };
-  static override flags = { verbose };
+  static override flags = { vhost: narrowingVhost, verbose };
   static override examples = ['rabbitctl list_stomp_connections'];
 
   override validate(): void {

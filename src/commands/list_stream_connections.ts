@@ -1,5 +1,5 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, verbose } from '../cli/flags/input.js';
+import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
 import { listPluginConnections } from '../cli/support/client-connections.js';
 import { streamConnectionColumns } from '../cli/support/columns/streams.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
@@ -12,7 +12,7 @@ export default class ListStreamConnections extends ListCommand<typeof ListStream
   static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_stream' };
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(Object.keys(streamConnectionColumns), ['node', 'conn_name']) };
-  static override flags = { verbose };
+  static override flags = { vhost: narrowingVhost, verbose };
   static override examples = ['rabbitctl list_stream_connections'];
 
   override validate(): void {

@@ -2,7 +2,7 @@ import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
 import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { flag, vhost } from '../cli/flags/input.js';
+import { flag, overriddenBy, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { okValue } from '../cli/support/ok-value.js';
 import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
@@ -14,7 +14,11 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, global: flag('all virtual hosts that have limits'), ...allVhosts('vhost limits') };
+  static override flags = {
+    vhost: overriddenBy('global', vhost),
+    global: flag('all virtual hosts that have limits'),
+    ...allVhosts('vhost limits'),
+  };
   static override examples = ['rabbitctl list_vhost_limits'];
 
   override banner(): Banner {

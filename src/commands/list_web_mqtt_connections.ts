@@ -1,5 +1,5 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, verbose } from '../cli/flags/input.js';
+import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
 import { listPluginConnections } from '../cli/support/client-connections.js';
 import { mqttColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
@@ -12,7 +12,7 @@ export default class ListWebMqttConnections extends ListCommand<typeof ListWebMq
   static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_web_mqtt' };
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(mqttColumns), ['client_id', 'conn_name']) };
-  static override flags = { verbose };
+  static override flags = { vhost: narrowingVhost, verbose };
   static override examples = ['rabbitctl list_web_mqtt_connections'];
 
   override validate(): void {

@@ -44,7 +44,7 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
     ),
   };
   static override flags = {
-    vhost,
+    vhost: { ...vhost, selectsRun: true },
     to: option('the target queue, which must exist'),
     'to-origin': flag('return each message to the queue in which it died or failed; needs AMQP'),
     'amqp-url': amqpUrl,

@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, option, rabbitctlOnly } from '../cli/flags/input.js';
+import { belongsTo, flag, option, rabbitctlOnly } from '../cli/flags/input.js';
 import { overrideFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
 import { httpTo, ownerSshTo } from '../cli/support/access.js';
@@ -37,7 +37,7 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
     ),
     reboot: rabbitctlOnly(flag("reboot each node's machine while its broker is down")),
     trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put always does this')),
-    'skip-trial': rabbitctlOnly(flag('with --put: skip the trial boot')),
+    'skip-trial': belongsTo(['put'], rabbitctlOnly(flag('with --put: skip the trial boot'))),
     ...otherFlags,
     ...timeoutFlag(rollingRestartSpec),
     ...overrideFlags(rollingRestartSpec),

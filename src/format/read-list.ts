@@ -49,8 +49,9 @@ function readTable(text: string): List {
 const textColumns =
   /(^|_)(name|vhost|user|policy|key|tag|pattern|exchange|stream|reference|configure|write|read|value)$/;
 
-/** A table has no types, but --sort and --filter need numbers. */
+/** A table has no types, but --sort and --filter need numbers, and lists such as the members of a queue. */
 function numberOrText(cell: string): Term {
+  if (/^\[[a-z][\w@.-]*(, [\w@.-]+)*\]$/.test(cell)) return cell.slice(1, -1).split(', ');
   if (/^(0|-?[1-9]\d{0,14})$/.test(cell)) return Number(cell);
   return /^-?\d+\.\d+(e-?\d+)?$/.test(cell) ? new Float(Number(cell)) : cell;
 }

@@ -2,6 +2,7 @@ import {
   type Channel,
   type Connection,
   channelItems,
+  inVhost,
   listClientConnections,
   listConnections,
 } from '../api/connections.js';
@@ -33,23 +34,29 @@ export async function clientsWithMostConnections(api: ManagementApi, node?: stri
 }
 
 /** Like `clientsWithMostConnections`, with the names, channels and rates that the statistics have. */
-export async function listClients(api: ManagementApi, node?: string): Promise<readonly Client[]> {
+export async function listClients(api: ManagementApi, node?: string, vhost?: string): Promise<readonly Client[]> {
   const mode = await getStatisticsMode(api);
-  const channelColumns = ['user', 'node', 'connection_details.name', ...rateColumns(channelRates, 'consumer_count')];
+  const channelColumns = [
+    'user',
+    'vhost',
+    'node',
+    'connection_details.name',
+    ...rateColumns(channelRates, 'consumer_count'),
+  ];
   const [tracked, sampled, channels] = await Promise.all([
     listClientConnections(api),
     mode === 'off' ? [] : listConnections(api, connectionColumns),
     mode === 'off' ? [] : collectItems(channelItems(api, channelColumns)),
   ]);
   const byName = new Map([...tracked, ...sampled].map((one): [unknown, Connection] => [one.name, { ...one }]));
-  const isHere = (one: Connection | Channel) => node === undefined || one.node === node;
+  const isHere = (one: Connection | Channel) => (node === undefined || one.node === node) && inVhost(vhost)(one);
   const rated = mode === 'rates' ? channels : channels.map((one) => ({ ...one, message_stats: null }));
   return groupClients([...byName.values()].filter(isHere), rated.filter(isHere));
 }
 
 const channelRates = ['publish', 'deliver_get', 'drop_unroutable', 'return_unroutable'];
 const connectionColumns = [
-  ...['name', 'user', 'node', 'channels', 'connected_at', 'client_properties.connection_name'],
+  ...['name', 'user', 'vhost', 'node', 'channels', 'connected_at', 'client_properties.connection_name'],
   ...['recv_oct_details.rate', 'send_oct_details.rate'],
 ];
 

@@ -18,14 +18,13 @@ describe('rabbitmqctl syntax that oclif lacks', () => {
     ['options before the command', '-n a -p /x list_queues', { flags: { node: 'a', vhost: '/x' } }],
     ['an option inside the name', 'plugins -n a list', { name: 'plugins list', flags: { node: 'a' } }],
     ['its own option before it', '--apply-to queues set_policy a b {}', { flags: { 'apply-to': 'queues' } }],
-    ['a repeated option', 'list_queues -p a -p b', { flags: { vhost: 'b' }, forward: ['--vhost', 'b'] }],
+    ['a repeated option', 'list_queues -t 1 -t 2', { flags: { timeout: 2 }, forward: ['--timeout', '2'] }],
     ['an underscore', 'set_policy a b {} --apply_to queues', { flags: { 'apply-to': 'queues' } }],
     [
       'a switch with a value',
       'list_queues --online=false name',
       { flags: { online: false }, args: { columns: ['name'] } },
     ],
-    ['-p with any command', 'list_users -p shop', { flags: { vhost: 'shop' } }],
     ['columns with commas', 'list_queues name,messages state', { args: { columns: ['name', 'messages', 'state'] } }],
     ['a value with a dash', 'list_queues --sort -name', { flags: { sort: '-name' } }],
     ['the same after =', 'list_queues --sort=-name', { flags: { sort: '-name' } }],
@@ -94,21 +93,15 @@ describe('rabbitmqctl syntax that oclif lacks', () => {
 it('any value and any argument reach the command and the node tool unchanged', async () => {
   const pieces = ['-', '--', '=', '_', 'n', 'q', 'no-', 'help', 'true', ' ', '\n', ',', '"', '5', 'é', '🐇'];
   const word = textOf(pieces, 4);
-  const property = fc.property(
-    word,
-    word,
-    word,
-    fc.constantFrom('--vhost', '-p'),
-    async (earlier, vhost, name, spelling) => {
-      const option = `${spelling}=${vhost}`;
-      // The tool reads a separate word that starts with a dash as an option, unless it is a number.
-      const forwarded = /^-(?!\d+$)/.test(vhost) ? [`--vhost=${vhost}`] : ['--vhost', vhost];
-      expect(await parse(['clear_policy', `--vhost=${earlier}`, option, '--', name])).toMatchObject({
-        flags: { vhost },
-        args: { name },
-        forward: [...forwarded, ...(name.startsWith('-') ? ['--'] : []), name],
-      });
-    },
-  );
+  const property = fc.property(word, word, fc.constantFrom('--vhost', '-p'), async (vhost, name, spelling) => {
+    const option = `${spelling}=${vhost}`;
+    // The tool reads a separate word that starts with a dash as an option, unless it is a number.
+    const forwarded = /^-(?!\d+$)/.test(vhost) ? [`--vhost=${vhost}`] : ['--vhost', vhost];
+    expect(await parse(['clear_policy', option, '--', name])).toMatchObject({
+      flags: { vhost },
+      args: { name },
+      forward: [...forwarded, ...(name.startsWith('-') ? ['--'] : []), name],
+    });
+  });
   await fc.assert(property, seeded(1000));
 });

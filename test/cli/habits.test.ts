@@ -84,7 +84,6 @@ const guesses: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'is-active': "'is_running'",
     'is-failed': "'health'",
     'list-units': "'list_nodes'",
-    'list-queues': "'list_queues'",
     'enable rabbitmq_shovel': "'plugins enable'",
     'list_nodes --no-legend': '--silent?',
   },

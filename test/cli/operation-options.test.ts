@@ -39,15 +39,14 @@ describe('--dry-run', () => {
     expect(await dryRun('stop-node rabbit@a')).toContain('nothing was checked');
   });
 
-  it.each([
-    "--hook-before 'lb --password s3cret'",
-    "--hook-after 'curl https://ops:s3cret@lb/'",
-    '--erlang-cookie s3cret',
-  ])('does not repeat the secret in %s', async (option) => {
-    const text = await dryRun(`rolling-restart ${option}`);
-    expect(text).toContain('rabbitctl rolling-restart plan');
-    expect(text).not.toContain('s3cret');
-  });
+  it.each(["--hook-before 'lb --password s3cret'", "--hook-after 'curl https://ops:s3cret@lb/'"])(
+    'does not repeat the secret in %s',
+    async (option) => {
+      const text = await dryRun(`rolling-restart ${option}`);
+      expect(text).toContain('rabbitctl rolling-restart plan');
+      expect(text).not.toContain('s3cret');
+    },
+  );
 });
 
 it.each(operations)(

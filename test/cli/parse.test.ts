@@ -57,8 +57,8 @@ describe('values', () => {
     ['--vhost=shop', 'vhost', 'shop'],
     ['--vhost=a=b', 'vhost', 'a=b'],
     ['--vhost=', 'vhost', ''],
-    ['-p one -p two', 'vhost', 'two'],
-    ['--vhost one -p two --vhost=three', 'vhost', 'three'],
+    ['-n one -n two', 'node', 'two'],
+    ['--node one -n two --node=three', 'node', 'three'],
     ['-p list_queues', 'vhost', 'list_queues'],
     ['-p my_vhost', 'vhost', 'my_vhost'],
     ['--description=true', 'description', 'true'],
@@ -184,7 +184,6 @@ describe('arguments for the node tool', () => {
     ['--priority -5 q', '--priority -5 q'],
     ['-- -q name', '-- -q name'],
     ['--timeout 7 q', '--timeout 7 q'],
-    ['--script-name x --mnesia-dir y q', 'q'],
   ])('%s: %s', async (typed, forward) => {
     expect((await parse(...typed.split(' '))).forward).toEqual(forward.split(' '));
   });

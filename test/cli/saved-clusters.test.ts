@@ -35,7 +35,10 @@ beforeEach(async () => {
 const typed = (line: string, { env, ...options }: WorldOptions = {}) =>
   run(line.split(' '), { ...options, env: { HOME: home, ...env } });
 const connect = (more = '', options: WorldOptions = { input: `${password}\n` }) =>
-  typed(`connect ${node.url}/#/queues --name prod --api-only --username ops --password-stdin${more}`, options);
+  typed(
+    `connect ${node.url}/#/queues${more.includes('--name') ? '' : ' --name prod'} --api-only --username ops --password-stdin${more}`,
+    options,
+  );
 
 function configure(text: string): void {
   mkdirSync(dirname(file), { recursive: true });

@@ -36,10 +36,10 @@ it.each([
   ['rolling-upgrade resume --take-over', undefined],
   ['create-cluster abort', undefined],
   ['move-messages resume --amqp-url amqp://127.0.0.1:1', undefined],
-])('%s ignores %s', async (line, ignored) => {
+])('%s refuses %s', async (line, ignored) => {
   const { code, stderr } = await type(line);
-  expect(code, stderr).not.toBe(64);
-  expect(/and ignores (.*)/.exec(stderr)?.[1]).toBe(ignored);
+  expect(code === 64, stderr).toBe(ignored !== undefined);
+  expect(/does not take (.*)/.exec(stderr)?.[1]).toBe(ignored);
 });
 
 it('every state belongs to an operation', () => {

@@ -6,7 +6,7 @@ import { until } from '../lab/until.js';
 import type { Answer } from './answers.js';
 import { checkOutcome, checkThroughLink } from './check-outcome.js';
 import { comparable, withoutEscapes } from './compare.js';
-import { canRunHere, runOurs, runOursHere, runThroughLink } from './ours.js';
+import { canRunHere, runAsTool, runOurs, runOursHere, runThroughLink } from './ours.js';
 import type { HttpStep, Row, Step } from './row.js';
 import { ToolCrashed, ToolServer } from './tool-server.js';
 import { ToolSession } from './tool-session.js';
@@ -149,6 +149,8 @@ export class Bench {
   #ours(row: Row, argv: readonly string[], run: typeof runOurs = runOurs): Promise<Answer> {
     const { node } = this.#host(row.host ?? 1);
     if (this.#links) return runThroughLink(this.#links, node, [row.tool ?? 'rabbitmqctl', ...argv], row.stdin);
+    // --debug brings back the notice that shows a fallback.
+    if (row.asTool) return runAsTool(this.lab, node, [row.tool ?? 'rabbitmqctl', '--debug', ...argv], row.stdin);
     const words = row.topic === undefined ? argv : [row.topic, ...argv];
     // -q hides the notice that shows a fallback, and --debug brings it back.
     const isQuiet = argv.some((word) => /^(-l?[qs]|--quiet|--silent)/.test(word));

@@ -1,4 +1,6 @@
+import { mkdtempDisposableSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import type { Config } from '@oclif/core';
@@ -23,6 +25,18 @@ export function runThroughLink(operator: Operator, node: string, argv: readonly 
   const [tool = '', ...words] = argv;
   const env = { ...localEnvironment(operator.home), RABBITCTL_CONFIG: operator.configFile, RABBITMQ_NODENAME: node };
   return tryRun([join(operator.home, tool), ...words], { env, input: stdin, deadline: 120 });
+}
+
+/** Like `runOurs`, through a link with the name of the first word. */
+export async function runAsTool(lab: Lab, node: string, argv: readonly string[], stdin = ''): Promise<Answer> {
+  const [tool = '', ...words] = argv;
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'link-'));
+  symlinkSync(program, join(folder.path, tool));
+  return await tryRun([join(folder.path, tool), ...words], {
+    env: environment(lab, node),
+    input: stdin,
+    deadline: 120,
+  });
 }
 
 /** Runs rabbitctl's entry point in this process, which is much faster than starting a new one. */

@@ -42,6 +42,8 @@ export interface Row {
   readonly code?: number;
   /** The check fails with rabbitctl's own report, because the tool prints a raw or garbled term. */
   readonly ownReport?: boolean;
+  /** rabbitctl refuses this line under its own name, so it runs under the tool's. */
+  readonly asTool?: true;
   /** Starts the tool in a new VM, because it leaves state behind. */
   readonly alone?: true;
   /** Matches the stderr of an intermittent fault of the tool. On a match, that side runs a second time. */

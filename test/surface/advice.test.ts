@@ -54,7 +54,13 @@ async function parse(name: string, words: readonly string[], options: Advised['o
   const [line = []] = commandLinesIn(commandToType(name, words, Object.fromEntries(given) as AdviceOptions));
   const typed = splitCommandLine(line, table);
   expect(typed.name).toBe(name);
-  await parseInput(definition, name, typed.argv);
+  // An action that the source computes is one that takes these options.
+  const isComputed = words[0] === sample && 'take-over' in options;
+  await parseInput(
+    definition,
+    name,
+    isComputed ? ['resume', ...typed.argv.filter((word) => word !== sample)] : typed.argv,
+  );
 }
 
 it('every advised command is built with commandToType', () => {

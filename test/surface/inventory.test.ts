@@ -69,7 +69,8 @@ describe.each(commands.filter(({ definition }) => definition.tool !== undefined)
   });
 
   it('has no option of its own that the tool lacks', () => {
-    const knownFlags = known?.options.map(({ flag }) => flag.slice(2)) ?? [];
+    // Every tool takes --vhost as a global option.
+    const knownFlags = ['vhost', ...(known?.options.map(({ flag }) => flag.slice(2)) ?? [])];
     const surplus = ours.flags.filter(([name, spec]) => spec.rabbitctlOnly !== true && !knownFlags.includes(name));
     expect(surplus.map(([name]) => name)).toEqual([]);
   });

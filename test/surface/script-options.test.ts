@@ -37,6 +37,7 @@ const rules: readonly (readonly [string, (entry: Entry) => boolean, Readonly<Rec
     'all-vhosts',
     ({ name, command }) => /^(list_|update_policy$)/.test(name) && 'vhost' in command.flags,
     {
+      'covers all virtual hosts without -p': /^list_(channels|(\w+_)?connections)$/,
       'describes one named queue, exchange or stream':
         /^list_(policies_that_match|stream_group_consumers|stream_tracking)$/,
     },

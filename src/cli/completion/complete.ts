@@ -5,6 +5,7 @@ import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../co
 import { globalFlags } from '../flags/global.js';
 import type { Flag } from '../flags/input.js';
 import { helpTopics } from '../help/topics.js';
+import { mayOffer } from '../idle-options.js';
 import type { CliProcess } from '../process.js';
 import type { PartialLine } from './candidates.js';
 import { type Candidate, type Candidates, findCandidates, matchPrefix, noCandidates } from './candidates.js';
@@ -74,7 +75,10 @@ function completeInCommand(
     args.some(([, spec]) => spec.verbatim === true),
   );
   if (parsed.pending !== undefined) return completeFlagValue(parsed.pending, '', typed, parsed, proc, specs);
-  if (typed.startsWith('-') && !parsed.onlyWords) return completeOption(typed, parsed, specs, ownFlags(command), proc);
+  if (typed.startsWith('-') && !parsed.onlyWords) {
+    const offered = Object.entries(specs).filter(([name]) => mayOffer(command, parsed.words, name));
+    return completeOption(typed, parsed, Object.fromEntries(offered), ownFlags(command), proc);
+  }
   const last = args.at(-1);
   const next = args[parsed.words.length] ?? (last?.[1].multiple === true ? last : undefined);
   if (next === undefined) return noCandidates;
@@ -94,7 +98,7 @@ function completeOption(
   if (flag !== undefined)
     return completeFlagValue(normaliseDashes(`--${flag}`).slice(2), `--${flag}=`, value ?? '', parsed, proc, specs);
   const names = [...new Set([...Object.keys(own), ...Object.keys(specs)])].filter(
-    (name) => specs[name]?.hidden !== true || name === 'vhost',
+    (name) => name in specs && (specs[name]?.hidden !== true || name === 'vhost'),
   );
   const offered = names.filter((name) => !parsed.flags.has(name));
   const found = offered

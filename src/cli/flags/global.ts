@@ -10,7 +10,8 @@ import {
   type Values,
 } from './input.js';
 
-const ignored = () => rabbitctlOnly({ ...option('accepted for compatibility; has no effect'), hidden: true });
+const ignored = () =>
+  rabbitctlOnly({ ...option('accepted under the name of a node tool'), hidden: true, ignored: true });
 
 const outputFormats = ['json', 'ndjson', 'yaml', 'markdown', 'wide', 'csv'] as const;
 const { default: _, ...outputFormat } = oneOf('output with stable keys and types', outputFormats, 'json');
@@ -22,7 +23,7 @@ const { default: _, ...outputFormat } = oneOf('output with stable keys and types
 export const globalFlags = {
   node: rabbitctlOnly(option('target node, such as rabbit@mq1', 'n')),
   timeout: seconds('timeout in seconds', undefined, 't'),
-  vhost: { ...option('virtual host', 'p'), hidden: true },
+  vhost: { ...option('virtual host', 'p'), hidden: true, ignored: true },
   quiet: flag('no banner', 'q'),
   silent: flag('no banner and no table header', 's'),
   longnames: optionalFlag('long node names', 'l'),

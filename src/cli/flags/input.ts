@@ -35,12 +35,24 @@ export type Flag = Command.Flag & {
   readonly rabbitctlOnly?: boolean;
   /** The node tool gets the parsed value instead of the typed text: 300 for `5m`. */
   readonly forwardsParsed?: boolean;
-  /** Takes comma-separated pairs, and a repetition adds to them. Of other options, the last one wins. */
+  /** Takes comma-separated pairs, and a repetition adds to them. Of global options, the last one wins. */
   readonly accumulates?: boolean;
   /** For a -p without `default`: the command then takes `/`, so a cluster's default virtual host applies. */
   readonly defaultsToRoot?: boolean;
-  /** For a -p that matters only together with this other option. */
-  readonly belongsTo?: string;
+  /** A global option that the node tools accept everywhere. It is refused, except under a tool's name. */
+  readonly ignored?: boolean;
+  /** Has an effect only together with one of these options, and is refused without. */
+  readonly belongsTo?: readonly string[];
+  /** The hint for that refusal. */
+  readonly instead?: string;
+  /** Has no effect together with one of these options, and is then refused. */
+  readonly overriddenBy?: readonly string[];
+  /** The only actions of an operation that take it. */
+  readonly actions?: readonly string[];
+  /** The action `status` takes it, unlike other options. */
+  readonly selectsRun?: boolean;
+  /** For a -p that the node tool ignores. With it there is no fallback, and under the tool's name it stays ignored. */
+  readonly narrows?: boolean;
 };
 
 /** The parsed values of `static args` or `static flags`. */
@@ -173,12 +185,22 @@ export const takes = <F extends Flag>(helpValue: string, spec: F): F => ({ ...sp
 
 export const forwardsParsed = <S extends Flag | Argument>(spec: S): S => ({ ...spec, forwardsParsed: true });
 
+export const belongsTo = <F extends Flag>(options: readonly string[], spec: F): F => ({ ...spec, belongsTo: options });
+
+export const overriddenBy = <F extends Flag>(option: string, spec: F): F => ({ ...spec, overriddenBy: [option] });
+
 export const accumulates = <F extends Flag>(spec: F): F => ({ ...spec, accumulates: true });
 
 export const vhost = Flags.string({ description: 'virtual host', char: 'p', default: '/' });
 
 /** Like `vhost`, for a command that must know whether the option was given. */
 export const optionalVhost = { ...option('virtual host; default /', 'p'), defaultsToRoot: true };
+
+/** For a command whose node tool covers the clients of all virtual hosts. */
+export const narrowingVhost = { ...rabbitctlOnly(option('only in this virtual host; needs HTTP', 'p')), narrows: true };
+
+/** For a command that evaluates code, which gets the options as variables. */
+export const boundVhost = option('value of the option vhost, which the code can read', 'p');
 
 /** For the lists of plugins. */
 export const verbose = flag('all columns', 'V');

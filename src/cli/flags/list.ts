@@ -5,7 +5,7 @@ import { type Result, type Row, type Rows, unknownCell } from '../../format/resu
 import { isNumber, tableCell } from '../../format/table-cell.js';
 import { nearest } from '../../text/nearest.js';
 import { parseSize } from '../../text/quantities.js';
-import { type Flag, option, parsedOption, rabbitctlOnly } from './input.js';
+import { type Flag, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.js';
 import { parseNamePattern } from './name-pattern.js';
 
 export interface RowFilter {
@@ -15,18 +15,17 @@ export interface RowFilter {
 
 export interface ListOptions {
   readonly sort?: string | undefined;
-  readonly filter?: RowFilter | undefined;
+  /** A row must meet all of them. */
+  readonly filter?: readonly RowFilter[] | undefined;
   readonly limit?: number | undefined;
 }
 
 /** Options of every command that returns rows. */
 export const listFlags: Readonly<Record<keyof ListOptions, Flag>> = {
   sort: rabbitctlOnly({ ...option('column to sort by; -COLUMN for descending order'), dashed: true }),
-  filter: rabbitctlOnly(
-    parsedOption(
-      "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression",
-      parseFilter,
-    ),
+  filter: repeatedOption(
+    "only rows that match a condition such as 'messages>1000': = != > >= < <=, and ~ for a regular expression; = on a list means contains",
+    parseFilter,
   ),
   limit: rabbitctlOnly(parsedOption('maximum number of rows', parseLimit)),
 };
@@ -54,17 +53,20 @@ export function rejectListOptions(options: ListOptions, reason: string): void {
 }
 
 const usedListOptions = (options: ListOptions): readonly string[] =>
-  (['sort', 'filter', 'limit'] as const).filter((name) => options[name] !== undefined).map((name) => `--${name}`);
+  (['sort', 'filter', 'limit'] as const)
+    .filter((name) => [options[name] ?? []].flat().length > 0)
+    .map((name) => `--${name}`);
 
 const listOptionsError = (used: readonly string[], reason: string | undefined): UsageError =>
   new UsageError(`${used.join(', ')} cannot be applied to the node tool's output`, {
     hint: `${reason === undefined ? '' : `Only the node tool can answer this: ${reason}.\n`}Omit the option, or select columns that HTTP provides.`,
   });
 
-function filterRows(rows: readonly Row[], { columns }: Rows, { filter }: ListOptions): readonly Row[] {
-  if (filter === undefined) return rows;
-  const at = columnIndex(filter.column, columns, '--filter');
-  return rows.filter((row) => filter.matches(row[at] ?? ''));
+function filterRows(rows: readonly Row[], { columns }: Rows, { filter = [] }: ListOptions): readonly Row[] {
+  return filter.reduce((left, { column, matches }) => {
+    const at = columnIndex(column, columns, '--filter');
+    return left.filter((row) => matches(row[at] ?? ''));
+  }, rows);
 }
 
 function sortRows(rows: readonly Row[], { columns }: Rows, { sort }: ListOptions): readonly Row[] {
@@ -127,8 +129,12 @@ export function parseFilter(text: string): RowFilter {
   return { column, matches: (cell) => comparison?.(difference(cell, operand, column, operator)) === true };
 }
 
-/** Compares a cell with the filter value. Returns NaN for an empty cell with an ordering operator, so it never matches. */
+/**
+ * Compares a cell with the filter value. A list equals each of its items. Returns NaN for an empty cell with an ordering
+ * operator, so it never matches.
+ */
 function difference(cell: Term, operand: string, column: string, operator: string): number {
+  if (Array.isArray(cell) && /^[!=]/.test(operator) && cell.some((item) => tableCell(item) === operand)) return 0;
   if (isNumber(cell)) {
     // A size needs its B, because 5m could be minutes.
     const wanted = (/b$/i.test(operand) ? parseSize(operand) : undefined) ?? Number(operand);

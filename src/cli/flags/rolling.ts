@@ -5,6 +5,7 @@ import {
   type Arg,
   accumulates,
   argument,
+  belongsTo,
   flag,
   type OptionFlag,
   oneOf,
@@ -67,7 +68,10 @@ export const rollingFlags = {
       commandOption('program to run before each node; NODE and CLUSTER are set, a non-zero exit pauses the run'),
     ),
     'hook-after': rabbitctlOnly(commandOption('like --hook-before, but after each node')),
-    'hook-on': rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
+    'hook-on': belongsTo(
+      ['hook-before', 'hook-after'],
+      rabbitctlOnly(oneOf('where hooks run', ['local', 'node'], 'local')),
+    ),
   }),
   'sync-mirrors': rabbitctlOnly(
     flag('up to 3.13: sync mirrors that do not sync automatically; each queue is blocked while it syncs'),
@@ -79,14 +83,20 @@ export const rollingFlags = {
     ),
     'detailed-exit-codes': rabbitctlOnly(flag('exit with 2 if there was nothing to do')),
     accept: rabbitctlOnly(flag('with resume: accept the findings that the last pause named, and no later ones')),
-    'take-over': rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
+    'take-over': {
+      ...rabbitctlOnly(flag("with resume or abort: take over another machine's abandoned run")),
+      actions: ['resume', 'abort'],
+    },
     'state-timeout': rabbitctlOnly(accumulates(stateTimeouts())),
   }),
   ...grouped('YOUR OWN COMMANDS', {
     'stop-command': rabbitctlOnly(commandOption('command to stop {node} if rabbitctl cannot, as in a container')),
     'start-command': rabbitctlOnly(commandOption('command to start {node}')),
     'version-command': rabbitctlOnly(commandOption('command to print the installed version')),
-    'commands-on': rabbitctlOnly(oneOf('where custom commands run', ['node', 'local'], 'node')),
+    'commands-on': belongsTo(
+      ['stop-command', 'start-command'],
+      rabbitctlOnly(oneOf('where custom commands run', ['node', 'local'], 'node')),
+    ),
   }),
 } as const;
 

@@ -1,5 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClientConnection, type Connection, checkCloseReason, listConnections } from '../../api/connections.js';
+import {
+  type ClientConnection,
+  type Connection,
+  checkCloseReason,
+  inVhost,
+  listConnections,
+} from '../../api/connections.js';
 import { tagHint } from '../../api/errors.js';
 import type { ManagementApi } from '../../api/management-api.js';
 import { listNodes } from '../../api/nodes.js';
@@ -16,6 +22,7 @@ import { withPartialProgress } from './explain-errors.js';
 
 interface PluginListContext {
   readonly cluster: Cluster;
+  readonly flags: { readonly vhost: string | undefined };
   readonly reportGap: ReportGap;
 }
 
@@ -38,9 +45,13 @@ export async function listPluginConnections(
   if (!hasFeature(rabbitmq, 'plugin_lists_over_http'))
     throw new NotOverHttp('HTTP cannot reproduce the output of this RabbitMQ version');
   const { api } = context.cluster;
-  const all = await ownList(context, 'connections', listConnections(api, [...fields, 'protocol']));
+  const all = await ownList(
+    context,
+    'connections',
+    listConnections(api, [...new Set([...fields, 'protocol', 'vhost'])]),
+  );
   const connections = all.filter((connection) => connection.protocol?.split(/ (?=\d)/)[0] === protocol);
-  if (connections.length > 0) return connections;
+  if (connections.length > 0) return connections.filter(inVhost(context.flags.vhost));
   const nodes = await listNodes(api, ['name', 'enabled_plugins']);
   if (nodes.some((node) => node.enabled_plugins?.includes(plugin))) return [];
   throw new NotOverHttp(`the plugin ${plugin} is disabled`);

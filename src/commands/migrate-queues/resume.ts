@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { option, rabbitctlOnly } from '../../cli/flags/input.js';
 import { overrideFlags, runFlags, timeoutFlag } from '../../cli/flags/operations.js';
 import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
@@ -20,7 +21,12 @@ export default class MigrateQueuesResume extends BaseCommand<typeof MigrateQueue
     ],
   };
   static override guide = 'docs/migrate-queues.md';
-  static override flags = { ...runFlags, ...timeoutFlag(migrateQueuesSpec), ...overrideFlags(migrateQueuesSpec) };
+  static override flags = {
+    vhost: rabbitctlOnly(option('resume only the migration of this virtual host', 'p')),
+    ...runFlags,
+    ...timeoutFlag(migrateQueuesSpec),
+    ...overrideFlags(migrateQueuesSpec),
+  };
   static override preview = { command: 'migrate-queues status' };
   static override stopsGracefully = true;
   // Per request.

@@ -8,6 +8,8 @@ export interface RunAddress {
   readonly node?: string | undefined;
   /** No plan stores the addresses for AMQP. */
   readonly amqp?: AdviceOptions;
+  /** The values of -p and --to, which the open run must have too. */
+  readonly named?: Readonly<Record<'vhost' | 'to', string | undefined>>;
 }
 
 /** Builds the commands that a pause prints. `resume` and `abort` get the overrides; only `resume` gets --accept. */

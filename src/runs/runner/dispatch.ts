@@ -40,6 +40,8 @@ export interface OperationInput {
     readonly cluster: string | undefined;
     readonly config: string | undefined;
     readonly node: string | undefined;
+    readonly vhost?: string | undefined;
+    readonly to?: string | undefined;
     readonly 'amqp-url'?: string | undefined;
     readonly 'to-amqp-url'?: string | undefined;
     readonly 'take-over': boolean;
@@ -97,6 +99,14 @@ export function operation(
     throw new UsageError('--accept works only with resume, because it accepts the findings of the last pause', {
       hint: 'Repeat the command without --accept. A blocker or an abort names its --allow-… option, if it has one.',
     });
+  const unused = action === 'resume' || action === 'abort' ? ignoredOnResume(spec, input.givenOptions) : [];
+  if (unused.length > 0)
+    throw new UsageError(
+      `${action} keeps the options that the run began with, and does not take ${unused.join(', ')}`,
+      {
+        hint: `Repeat the command without ${unused.length === 1 ? 'that option' : 'those options'}. To change them, abort the run and start a new one.`,
+      },
+    );
   if (action === 'history')
     return history(
       consoleOf(kind, input, () => {}),
@@ -121,13 +131,11 @@ interface OpenWork {
 async function runAction(
   typedSpec: OperationSpec,
   action: Exclude<Action, 'history'>,
-  { flags, givenOptions, outputFormat, note, env }: OperationInput,
+  { flags, outputFormat, note, env }: OperationInput,
   typedConsole: RunConsole,
   options: () => RunOptions,
   { adopted, findSpec }: OpenWork,
 ): Promise<number> {
-  const unused = action === 'resume' || action === 'abort' ? ignoredOnResume(typedSpec, givenOptions) : [];
-  if (unused.length > 0) note(`${action} keeps the options that the run began with, and ignores ${unused.join(', ')}`);
   const { cluster, stateDirectory, clock } = typedConsole;
   await reachForAction(typedSpec, action, { cluster, env });
   const isNewRun = action === 'plan' || action === 'run';
@@ -185,7 +193,8 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
   };
   const json = outputFormat === 'json';
   const amqp = { 'amqp-url': flags['amqp-url'], 'to-amqp-url': flags['to-amqp-url'] };
-  const address = { run: input.args.run, node: flags.node, amqp };
+  const named = { vhost: input.givenOptions.includes('vhost') ? flags.vhost : undefined, to: flags.to };
+  const address = { run: input.args.run, node: flags.node, amqp, named };
   const { progress: detail = 'auto' } = flags;
   const isBrief = detail === 'auto' ? screen !== undefined : detail === 'brief';
   // Beside a final report, the plan and the progress go to stderr. Beside a stream of events, they do so on request.

@@ -1,6 +1,7 @@
+import { asRecord } from '../../api/shapes.js';
 import { heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
 import { commandOf } from '../../cluster/runs/run-kind.js';
-import { CheckFailed, Interrupted, Locked } from '../../errors.js';
+import { CheckFailed, Interrupted, Locked, UsageError } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { commandHere, commandInSh, commandToType } from '../../text/advice.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
@@ -49,6 +50,7 @@ export async function findResumableRun(
   const { cluster, stateDirectory } = console;
   const { names, held } = await spec.lock.read(cluster);
   const updatePlan = (plan: Plan, recorded: RecordedRun | undefined, lock: LockRecord | undefined) => {
+    refuseOtherRun(console, plan);
     if (recorded !== undefined) refuseNewerNotes(stateDirectory, recorded.run, plan);
     const events = recorded?.events ?? [];
     const consent = changed.accepts ? lastOffer(events) : changed.consent;
@@ -147,4 +149,16 @@ async function assertOwnerGone(
   throw new Locked(`run ${held.run} is still active: ${held.owner.user} on ${held.owner.host} is running it`, {
     hint: 'Stop that process first (it pauses at a resumable point), then take over.',
   });
+}
+
+/** Throws UsageError if -p or --to names something else than the open run. Each operation stores them in a part of its own. */
+function refuseOtherRun({ address }: RunConsole, { options }: Plan): void {
+  const part = asRecord(Object.values(options).find((one) => asRecord(one).vhost !== undefined));
+  for (const [option, given] of Object.entries(address?.named ?? {})) {
+    const own = part[option];
+    if (given === undefined || own === undefined || given === own || given === part.into) continue;
+    throw new UsageError(`the open run has --${option} "${own}", not "${given}", so nothing was changed`, {
+      hint: `If you mean that run, repeat the command without --${option}.`,
+    });
+  }
 }

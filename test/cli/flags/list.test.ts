@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { applyListOptions, parseFilter, parseLimit } from '../../../src/cli/flags/list.js';
 import { UsageError } from '../../../src/errors.js';
 import { Atom, Float } from '../../../src/format/erlang/term.js';
-import { nothing, type Result, type Row } from '../../../src/format/result.js';
+import { nothing, type Result, type Row, type Rows } from '../../../src/format/result.js';
 import { type Broker, broker } from '../broker.js';
 import { run } from '../world.js';
 
@@ -12,8 +12,8 @@ const rows: readonly Row[] = [
   ['é', new Atom(''), new Atom('down')],
   ['c', new Float(3.5), new Atom('')],
 ];
-const list: Result = { kind: 'rows', columns: ['name', 'messages', 'state'], rows, streamed: true };
-const filter = (text: string) => parseFilter(text);
+const list: Rows = { kind: 'rows', columns: ['name', 'messages', 'state'], rows, streamed: true };
+const filter = (...texts: string[]) => texts.map(parseFilter);
 
 async function names(options: Parameters<typeof applyListOptions>[1]): Promise<string> {
   const result = await applyListOptions(list, options);
@@ -52,6 +52,18 @@ describe('--filter', () => {
     ['name>a', 'béc'],
     ['name~^[a-b]$', 'ba'],
   ])('%s', async (text, order) => expect(await names({ filter: filter(text) })).toBe(order));
+
+  it.each([
+    ['tags=administrator', 'ab'],
+    ['tags!=administrator', 'cd'],
+    ['tags=admin', ''],
+    ['tags=[]', 'd'],
+  ])('%s takes = on a list for "contains"', async (text, wanted) => {
+    const tags = { a: ['administrator'], b: ['monitoring', 'administrator'], c: ['monitoring'], d: [] };
+    const rows = Object.entries(tags).map(([user, all]) => [user, all.map((tag) => new Atom(tag))]);
+    const result = await applyListOptions({ ...list, columns: ['user', 'tags'], rows }, { filter: filter(text) });
+    expect(result).toMatchObject({ rows: rows.filter(([user]) => wanted.includes(String(user))) });
+  });
 
   it.each(['messages', '>3', 'name~(', ''])('refuses %j', (text) => expect(() => filter(text)).toThrow(UsageError));
 
@@ -94,6 +106,10 @@ describe('on a command line', () => {
   it('--sort accepts -COLUMN as a separate argument', async () => {
     expect((await ask('--sort', '-messages', '--limit', '2')).stdout).toBe('b\t3\nc\t2\n');
     expect((await ask('--sort=-messages', '--filter', 'messages<3')).stdout).toBe('c\t2\na\t1\n');
+  });
+
+  it('the conditions of --filter add up', async () => {
+    expect((await ask('--filter', 'messages>1', '--filter', 'messages<3')).stdout).toBe('c\t2\n');
   });
 
   it('--sort accepts -COLUMN even if it begins like an option', async () => {

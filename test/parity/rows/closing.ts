@@ -36,7 +36,7 @@ export const closingRows: readonly Row[] = [
     { ...all('-p', 'clients', '--limit', '1', 'go'), ...clients },
     { ...all('-p', 'clients', '--limit', '7', '--per-connection-delay', '10', 'go'), ...clients },
     { ...all('--global', 'go'), ...clients },
-    { ...all('--global', '--limit', '1', 'go', '--formatter', 'json'), ...clients },
+    { ...all('--global', '--limit', '1', 'go', '--formatter', 'json'), ...clients, asTool: true },
     { ...all('go', '-q'), ...clients, code: 0 },
     { ...all('go', '--formatter', 'json'), ...clients },
     { ...all(''), name: 'rabbitmqctl close_all_connections without a word', ...clients },
