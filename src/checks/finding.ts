@@ -59,8 +59,8 @@ export const checkNeeds = {
   consumers: 'any-node',
 } satisfies Record<string, Need>;
 
-/** `probe` runs only with its option, after all others. */
-export type CheckName = keyof typeof checkNeeds | 'probe';
+/** `probe` runs only with its option, after all others. `access` reports what the others could not see. */
+export type CheckName = keyof typeof checkNeeds | 'probe' | 'access';
 export const checkNames = Object.keys(checkNeeds) as readonly (keyof typeof checkNeeds)[];
 
 /** From best to worst. */
@@ -197,6 +197,8 @@ export interface NotChecked {
   readonly reason: string;
   /** Many healthy clusters have this gap, so the text only counts it, unless `--details` is given. */
   readonly isUsual?: true;
+  /** The virtual hosts in which the user has no permissions, if that is the reason. */
+  readonly hidden?: readonly string[];
 }
 
 /** A remark of `health` that changes neither its level nor its exit code. */

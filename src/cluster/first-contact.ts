@@ -9,6 +9,7 @@ import type { EntryKeys } from '../config/new-entry.js';
 import { asUnknown, CheckFailed, type CliError, Unavailable } from '../errors.js';
 import type { Cluster, Node } from './cluster.js';
 import { nodesBehind } from './load-balancer.js';
+import { hiddenVhosts } from './visibility.js';
 
 /** Runs `work` on the cluster that an entry with these keys would describe. */
 export type WithEntry = <T>(keys: EntryKeys, work: (cluster: Cluster) => Promise<T>) => Promise<T>;
@@ -49,6 +50,8 @@ async function askCluster({ nodes: [first] }: Cluster) {
     /** The IP addresses at which the members reach each other. */
     addresses: new Map(links.map(({ name, peer_addr: address }) => [String(name), String(address)])),
     vhosts: vhosts.flatMap(({ name }) => name ?? []),
+    /** The virtual hosts in which the user has no permissions. Without the tag monitoring, they are unknown. */
+    hidden: (await hiddenVhosts(api).catch(asUnknown)) ?? [],
     isBalanced: behind.size > 1,
   };
 }

@@ -90,7 +90,9 @@ export default class Connect extends BaseCommand<typeof Connect> {
       commandHere(['rabbitctl', ...(flags.config === undefined ? [] : ['--config', flags.config]), ...words]);
     const way = (keys.api_only ?? config.defaults.general.apiOnly?.value) ? undefined : flags.exec ? 'exec' : 'SSH';
     const lines = [
-      ...reachReport(login, members, way, flags['dry-run'] ? undefined : typing('-C', name, 'doctor')),
+      ...reachReport(login, members, way, flags['dry-run'] ? undefined : typing('-C', name, 'doctor'), (...words) =>
+        typing('-C', name, '--username', 'ADMINISTRATOR', ...words),
+      ),
       '',
     ];
     if (flags['dry-run'])

@@ -31,7 +31,12 @@ import { likelyMeaning } from '../text/quantities.js';
 /** The options for named queues and repeated checks. */
 const monitorFlags = {
   queues: rabbitctlOnly(parsedOption('queues that must exist, separated by commas', parseQueueNames)),
-  vhost: { ...vhost, description: 'virtual host of --queues', belongsTo: 'queues' },
+  vhost: {
+    ...vhost,
+    description: 'virtual host of --queues',
+    belongsTo: ['queues'],
+    instead: 'To check only some virtual hosts, use --vhosts.',
+  },
   'min-consumers': rabbitctlOnly(parsedOption('consumers that each of --queues must have', parsePositiveInteger)),
   every: duration('repeat the checks at this interval, and print one line each time: 30s, 5m', undefined),
   for: duration('with --every: stop after this duration, with the exit code of the worst state', undefined),
@@ -69,6 +74,12 @@ export default class Health extends BaseCommand<typeof Health> {
       flag('also print the remarks that healthy clusters get: what cannot be checked or detected'),
     ),
     skip: rabbitctlOnly(option('checks to skip, separated by commas')),
+    vhosts: rabbitctlOnly(
+      parsedOption(
+        'check the queues, shovels and federation links of only these virtual hosts, separated by commas',
+        parseQueueNames,
+      ),
+    ),
     probe: rabbitctlOnly(
       flag('also send a test message through every node, for each queue type in use, in a temporary virtual host'),
     ),
@@ -131,14 +142,14 @@ function thresholdFlag(name: ThresholdName): OptionFlag<ThresholdValues | undefi
 }
 
 /** Splits at commas. `\,` is a comma in a name, and `\\` a backslash. Throws UsageError. */
-export function parseQueueNames(word: string): readonly string[] {
+export function parseQueueNames(word: string, option = 'queues'): readonly string[] {
   const names = [''];
   for (const [token, escaped] of word.matchAll(/\\([\\,])|./gs)) {
     if (token === ',') names.push('');
     else names[names.length - 1] += escaped ?? token;
   }
   if (names.some((name) => name === '' || Buffer.byteLength(name) > 255))
-    throw new UsageError('--queues takes names of 1 to 255 bytes, separated by commas');
+    throw new UsageError(`--${option} takes names of 1 to 255 bytes, separated by commas`);
   return [...new Set(names)];
 }
 

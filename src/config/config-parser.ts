@@ -221,7 +221,7 @@ function readSshArgument(section: ConfigSection, key: string): string | undefine
 /** `health = { memory = 85, queue_length = [5000, 50000], disk = false, skip = ["clock"] }`, all of it optional. */
 function readHealthValues(section: ConfigSection | undefined, owner: string): PartialSettings<HealthValues> {
   if (section === undefined) return {};
-  section.allow(...thresholdNames.map(toConfigKey), 'skip');
+  section.allow(...thresholdNames.map(toConfigKey), 'skip', 'vhosts');
   const values = Object.fromEntries(
     thresholdNames.map((name) => {
       const key = toConfigKey(name);
@@ -238,6 +238,7 @@ function readHealthValues(section: ConfigSection | undefined, owner: string): Pa
   return withOrigins<HealthValues>((key) => section.origin(toConfigKey(key), owner), {
     ...values,
     skip: section.texts('skip'),
+    vhosts: section.texts('vhosts'),
   });
 }
 

@@ -101,6 +101,8 @@ export interface GeneralValues {
 export type HealthValues = { readonly [Name in ThresholdName]: ThresholdValues } & {
   /** Checks to skip. */
   readonly skip: readonly string[];
+  /** The only virtual hosts to check. */
+  readonly vhosts: readonly string[];
 };
 
 export type PartialSettings<T> = { readonly [K in keyof T]?: Setting<T[K]> };

@@ -1,7 +1,7 @@
 import { answering, membersOf, type NodeAnswers, ownView } from '../checks/facts/snapshot.js';
 import { checkNames, notChecked, type Outcome, outcome } from '../checks/finding.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
-import { askHttp, askRuntime } from '../diagnosis/collect-facts.js';
+import { askRuntime } from '../diagnosis/collect-facts.js';
 import { asUnknown } from '../errors.js';
 import { findGivenUp } from './given-up.js';
 
@@ -31,20 +31,13 @@ async function viewByTool(node: Node): Promise<NodeAnswers['toolView']> {
 
 /**
  * With -n, `known` are the members according to one node. If they are at most half of the config file's nodes, returns
- * those others that count one of them as a member, or that cannot say.
+ * the others: that node may have lost its data, or form a cluster of its own.
  */
-export async function overlookedNodes(cluster: Cluster, known: readonly Node[], apiOnly: boolean): Promise<Node[]> {
+export async function overlookedNodes(cluster: Cluster, known: readonly Node[]): Promise<readonly Node[]> {
   const listed = cluster.listedNames ?? [];
-  const isKnown = (name: string | undefined) => known.some((node) => node.name === name);
+  const isKnown = (name: string) => known.some((node) => node.name === name);
   const others = listed.filter((name) => name.includes('@') && !isKnown(name));
-  if (others.length < listed.length / 2 || !listed.some(isKnown)) return [];
-  const found = await Promise.all(
-    (await cluster.named(others)).map(async (node) => {
-      const view = (await askHttp(node)).view ?? (apiOnly ? undefined : await viewByTool(node));
-      return view === undefined || view.some(({ name }) => isKnown(name)) ? [node] : [];
-    }),
-  );
-  return found.flat();
+  return others.length < listed.length / 2 || !listed.some(isKnown) ? [] : cluster.named(others);
 }
 
 const isApart = (node: NodeAnswers, nodes: readonly NodeAnswers[]): boolean =>

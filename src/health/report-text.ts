@@ -128,12 +128,16 @@ export function nagiosLine(report: HealthReport, limits: Thresholds): string {
     ...(notChecked.length > 0 ? [nagiosNotChecked(notChecked)] : []),
   ];
   const text = `${cluster}: ${running} of ${nodes.length} nodes run; ${summary.join('; ')}`;
-  return `RABBITMQ ${level.toUpperCase()} - ${onOneLine(text)} | ${performanceData(report, limits)}`;
+  return `RABBITMQ ${isUnknown(report) ? 'UNKNOWN' : level.toUpperCase()} - ${onOneLine(text)} | ${performanceData(report, limits)}`;
 }
 
-/** A lock-out has one remedy, so the alert carries it. */
+/** For Nagios, a part that could not be seen outranks a warning, but not what is critical. */
+export const isUnknown = ({ level, findings }: HealthReport): boolean =>
+  level === 'warning' && findings.some(({ check }) => check === 'access');
+
+/** A lock-out and missing access have one remedy, so the alert carries it. */
 const nagiosFinding = ({ check, node, problem, advice }: HealthFinding): string =>
-  `${node === undefined ? '' : `${node} `}${problem}${check === 'lock-out' ? ` (${advice.split('\n')[0]})` : ''}`;
+  `${node === undefined ? '' : `${node} `}${problem}${check === 'lock-out' || check === 'access' ? ` (${advice.split('\n')[0]})` : ''}`;
 
 /** Gives the first reasons only, because Nagios cuts a long line, and the performance data with it. */
 function nagiosNotChecked(notChecked: readonly NotChecked[]): string {

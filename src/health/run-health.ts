@@ -20,7 +20,7 @@ import { hideInReport } from '../text/hide-secrets.js';
 import { nearest } from '../text/nearest.js';
 import { findRefused } from './refused.js';
 import { type HealthReport, reportJson } from './report.js';
-import { findingsText, nagiosLine, reportText } from './report-text.js';
+import { findingsText, isUnknown, nagiosLine, reportText } from './report-text.js';
 import { type HealthOptions, takeHealth } from './take-health.js';
 import { unreplicatedWatcher } from './unreplicated.js';
 
@@ -30,6 +30,7 @@ export interface HealthContext {
   readonly settings: Settings;
   readonly flags: { readonly [Name in ThresholdName]?: ThresholdValues | undefined } & {
     readonly skip: string | undefined;
+    readonly vhosts?: readonly string[] | undefined;
     readonly nagios: boolean;
     readonly probe: boolean;
     readonly 'amqp-url': string | undefined;
@@ -55,7 +56,14 @@ export interface HealthContext {
 export function runHealth(context: HealthContext): Result {
   const { cluster, settings, flags, outputFormat, colour } = context;
   const queues = flags.queues && { vhost: flags.vhost, names: flags.queues, minConsumers: flags['min-consumers'] };
-  const options = { limits: limitsOf(context), skip: skippedBy(context), apiOnly: settings.apiOnly.value, queues };
+  const vhosts = flags.vhosts ?? vhostsIn(settings);
+  const options = {
+    limits: limitsOf(context),
+    skip: skippedBy(context),
+    apiOnly: settings.apiOnly.value,
+    vhosts,
+    queues,
+  };
   if (flags.every !== undefined) return repeatedly(context, options, flags.every);
   return {
     kind: 'passed',
@@ -80,7 +88,7 @@ export function runHealth(context: HealthContext): Result {
       else if (report.findings.length > 0) await print(folded(findingsText(report, colour.stdout)));
       const hint = report.nodes.some(({ running }) => running) ? undefined : targetHint(settings, flags.node);
       if (hint && outputFormat === 'text' && !flags.nagios) await print(folded(`\n${hint}`));
-      return exitCodeOf[report.level];
+      return flags.nagios && isUnknown(report) ? 3 : exitCodeOf[report.level];
     },
   };
 }
@@ -141,7 +149,15 @@ export function configuredOptions(settings: Settings): HealthOptions {
 /** The findings and notes that `doctor` tries to explain. It makes the skipped checks itself, or has nothing to add to them. */
 export async function findSymptoms({ cluster, settings }: Pick<HealthContext, 'cluster' | 'settings'>) {
   const options = configuredOptions(settings);
-  const skip = [...options.skip, 'clock', 'certificates', 'feature-flags', 'deprecated-features', 'unroutable'];
+  const skip = [
+    ...options.skip,
+    'clock',
+    'certificates',
+    'feature-flags',
+    'deprecated-features',
+    'unroutable',
+    'access',
+  ];
   const inUse = new Set<string>();
   const report = await takeHealth(cluster, { ...options, skip, onQueue: (queue) => markPolicies(inUse, queue) });
   const found = [...report.findings, ...(report.notes ?? [])];
@@ -149,6 +165,9 @@ export async function findSymptoms({ cluster, settings }: Pick<HealthContext, 'c
   if (!found.some(({ objects }) => objects?.[0]?.kind === 'queue')) return found;
   return [...report.findings, ...((await notesOf(cluster, report, { ...options, skip }, inUse)) ?? [])];
 }
+
+/** An empty list in the config file means all, so that a cluster can undo the defaults. */
+const vhostsIn = ({ health: { vhosts } }: Settings) => (vhosts?.value.length ? vhosts.value : undefined);
 
 interface CheckChoice {
   readonly settings: Settings;
@@ -174,7 +193,7 @@ function skippedBy({ settings, flags }: CheckChoice): readonly string[] {
   throw new ConfigError(`${settings.health.skip?.origin}: there is no check ${wrong}`, { hint });
 }
 
-const skippable: readonly string[] = [...checkNames, 'policies', 'unreplicated', 'refused'];
+const skippable: readonly string[] = [...checkNames, 'policies', 'unreplicated', 'refused', 'access'];
 
 function suggestion(wrong: string): string {
   const likely = nearest(wrong, skippable);

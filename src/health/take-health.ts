@@ -8,6 +8,7 @@ import {
   answering,
   askedDirectly,
   askNodesVia,
+  inScope,
   membersOf,
   type NodeAnswers,
   notAsked,
@@ -38,6 +39,7 @@ import type { GivenUp } from '../cluster/runs/given-up.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { unlessLocalFailure } from '../system/local-failure.js';
+import { accessFindings } from './access.js';
 import { factsForCauses, withCauses } from './causes.js';
 import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
 import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.js';
@@ -76,6 +78,7 @@ export interface HealthOptions {
   readonly limits: Thresholds;
   readonly skip: readonly string[];
   readonly apiOnly: boolean;
+  readonly vhosts?: Snapshot['vhosts'];
   readonly queues?: NamedQueues | undefined;
   /** Asks the machines why a node is down or apart, and what fills a disk. That can take longer than a monitoring system waits. */
   readonly diagnoses?: boolean;
@@ -104,10 +107,10 @@ async function judgeNodes(
   options: HealthOptions,
   onMachines?: GivenUp,
 ): Promise<HealthReport> {
-  const { limits, apiOnly, queues, diagnoses = false } = options;
+  const { limits, apiOnly, vhosts, queues, diagnoses = false } = options;
   const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
-  const all = [...known, ...(await overlookedNodes(cluster, known, apiOnly))];
+  const all = [...known, ...(await overlookedNodes(cluster, known))];
   const asked = await askNodesVia(all, entry, async (answers) =>
     apiOnly ? answers : withToolViews(answers, !diagnoses),
   );
@@ -125,7 +128,11 @@ async function judgeNodes(
     hasNotes: diagnoses,
     sleep: systemClock.sleep,
     onQueue: options.onQueue,
-    hiddenVhosts: () => (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api)),
+    vhosts,
+    hiddenVhosts: () =>
+      (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api).then((all) =>
+        all.filter((vhost) => inScope({ vhosts })({ vhost })),
+      )),
   };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
   const stored = findRuns(nodes);
@@ -156,7 +163,10 @@ async function judgeNodes(
   const unseen = unseenCluster(nodes).notChecked;
   const outcome = {
     notes: diagnoses ? notes : [],
-    found: withGivenUp(advised, { record, repair, facts, asked }),
+    found: [
+      ...(await accessFindings(snapshot, notChecked, skip)),
+      ...withGivenUp(advised, { record, repair, facts, asked }),
+    ],
     notChecked: [...unseen, ...notChecked.filter(({ check }) => !unseen.some((one) => one.check === check))],
   };
   return healthReport({

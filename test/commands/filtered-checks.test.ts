@@ -67,7 +67,7 @@ const blind = { version: '4.4.2', answers: seenBy('monitoring', ['/']) };
 it('health lists the check quorum as not checked, once', async () => {
   const skip = checkNames.filter((name) => name !== 'quorum');
   const { notChecked, passed } = await healthOf([{ ...blind, version: '4.3.6' }, blind, blind], { skip });
-  expect(notChecked).toEqual([{ check: 'quorum', reason: 'the user has no access to the virtual host shop' }]);
+  expect(notChecked).toMatchObject([{ check: 'quorum', reason: 'the user has no access to the virtual host shop' }]);
   expect(passed).not.toContain('quorum');
 });
 

@@ -30,12 +30,12 @@ it.each([false, true])('advises no join if the others cannot be asked; --api-onl
   for (const { advice } of findings) expect(advice).toMatch(/^Either this node has not joined yet(?!.*add-node)/s);
 });
 
-it('asks the other configured nodes if -n names an empty node', async () => {
+it('asks the other configured nodes if -n names a node that is empty or forms a cluster of its own', async () => {
   const select = (others: Facts) => {
     const all = cluster(others);
     const named = async (names: readonly string[]) => all.nodes.filter(({ name }) => names.includes(name));
     return takeHealth({ ...all, nodes: all.nodes.slice(0, 1), listedNames: three, named }, options);
   };
   expect(findingLines(await select({ view: [downRow(mq1), row(mq2), row(mq3)] }))).toEqual([lostData]);
-  expect(findingLines(await select({ view: [row(mq2), row(mq3)] }))).toEqual([]);
+  expect(findingLines(await select({ view: [row(mq2), row(mq3)] }))).toEqual([lostData]);
 });

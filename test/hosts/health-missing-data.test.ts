@@ -120,7 +120,8 @@ withLab('trixie', 'nothing passes without data', (lab) => {
     const monitor = new Operator(lab(), { hosts: [first, second], api: { username: 'monitor' } });
     onTestFinished(() => monitor.leave());
     const reason = 'the user has no access to the virtual host shop';
-    const { notChecked } = await healthRunner(monitor)('--api-only', ...strict);
+    const { notChecked, findings: blind } = await healthRunner(monitor)('--api-only', ...strict);
+    expect(checksOf(blind)).toContain('access');
     expect(checksOf(notChecked.filter((one) => one.reason === reason))).toEqual(
       including('leaders', 'queue-length', 'unacknowledged'),
     );

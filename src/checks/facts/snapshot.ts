@@ -53,7 +53,9 @@ export interface Snapshot {
   readonly apiOnly: boolean;
   /** True if notes and causes are shown, and so are worth further requests. */
   readonly hasNotes?: boolean;
-  /** `hiddenVhosts`, asked once for all checks. */
+  /** The only virtual hosts whose queues, shovels and links are checked. Undefined for all. */
+  readonly vhosts?: readonly string[] | undefined;
+  /** `hiddenVhosts` among those, asked once for all checks. */
   readonly hiddenVhosts?: () => Promise<readonly string[]>;
   /** Passes the time before a second look. Without it, the first look counts. */
   readonly sleep?: (ms: number) => Promise<void>;
@@ -63,6 +65,12 @@ export interface Snapshot {
 
 /** Queries all nodes in parallel, each through its own listener. A failure is recorded, not thrown. */
 const askNodes = (nodes: readonly Node[]): Promise<readonly NodeAnswers[]> => Promise.all(nodes.map(askNode));
+
+/** Selects the objects of the virtual hosts that are checked. */
+export const inScope =
+  ({ vhosts }: Pick<Snapshot, 'vhosts'>) =>
+  ({ vhost = '/' }: { readonly vhost?: string | undefined }): boolean =>
+    vhosts?.includes(vhost) ?? true;
 
 /** Returns the nodes that answered. */
 export const answering = (nodes: readonly NodeAnswers[]): readonly AnsweringNode[] =>

@@ -8,9 +8,9 @@ import { vhostsOfHiddenShovels } from '../../cluster/visibility.js';
 import { NotFound } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
-import { hiddenVhostsReason } from '../facts/missing-data.js';
+import { notCheckedIn } from '../facts/missing-data.js';
 import { firstNode } from '../facts/node-queries.js';
-import { answering, type Snapshot } from '../facts/snapshot.js';
+import { answering, inScope, type Snapshot } from '../facts/snapshot.js';
 import {
   type HealthFinding,
   type HealthNote,
@@ -26,12 +26,21 @@ import { compareLinks, describeLinks } from './declared-links.js';
 import { erlangText } from './texts.js';
 
 /** What the checks of shovels and links need. `sleep` passes the time before a second look. */
-export type LinkFacts = Pick<Snapshot, 'nodes' | 'hiddenVhosts'> & { readonly sleep: (ms: number) => Promise<void> };
+export type LinkFacts = Pick<Snapshot, 'nodes' | 'vhosts' | 'hiddenVhosts'> & {
+  readonly sleep: (ms: number) => Promise<void>;
+};
 
 /** Finds shovels that do not run, and those that run although they are deleted. */
 export const checkShovels = (facts: LinkFacts): Promise<Outcome> =>
   withPlugin(facts, 'shovels', 'shovel', async ({ api, name: asked }, nodes) => {
-    const look = () => Promise.all([listShovels(api), definedShovels(api)]);
+    const look = async () => {
+      const [states, definitions] = await Promise.all([listShovels(api), definedShovels(api)]);
+      // A static shovel has no virtual host.
+      return [
+        states.filter((one) => one.vhost === undefined || inScope(facts)(one)),
+        definitions?.filter(inScope(facts)),
+      ] as const;
+    };
     const [reported, defined] = await look();
     const unreported = (defined ?? []).some(({ vhost }) => reported.every((one) => one.vhost !== vhost));
     const hidden = unreported ? await vhostsOfHiddenShovels(api, reported) : [];
@@ -63,7 +72,9 @@ export const checkFederation = (facts: LinkFacts): Promise<Outcome> =>
     const links = await listFederationLinks(api);
     const running = new Set(links.filter(({ status }) => status === 'running').map(linkText));
     const stopped = linkFindings(
-      links.filter((link) => !running.has(linkText(link)) && !isOfRun(link.vhost, String(link.upstream))),
+      links
+        .filter(inScope(facts))
+        .filter((link) => !running.has(linkText(link)) && !isOfRun(link.vhost, String(link.upstream))),
     );
     // A link ends with its node or its queue, and some versions stop the links of a drained node.
     const isWhole = answering(facts.nodes)[0]?.view.every((row) => row.running && !row.being_drained);
@@ -79,7 +90,9 @@ export const checkFederation = (facts: LinkFacts): Promise<Outcome> =>
       compareLinks(api, await listFederationLinks(api)),
     );
     const hidden = (await facts.hiddenVhosts?.()) ?? [];
-    const own = lasting.filter(({ vhost, upstream }) => !hidden.includes(vhost) && !isOfRun(vhost, upstream));
+    const own = lasting
+      .filter(inScope(facts))
+      .filter(({ vhost, upstream }) => !hidden.includes(vhost) && !isOfRun(vhost, upstream));
     return mergeOutcomes([outcome(stopped), describeLinks(own, asked)]);
   });
 
@@ -141,7 +154,7 @@ async function withPlugin(
     try {
       const found = await find(node, running);
       const hidden = [...(found.hidden ?? []), ...((await facts.hiddenVhosts?.()) ?? [])];
-      parts.push(found, ...(hidden.length > 0 ? [notChecked([check], hiddenVhostsReason(hidden))] : []));
+      parts.push(found, notCheckedIn(hidden, [check]));
     } catch (error) {
       if (!(error instanceof NotFound)) throw error;
       parts.push(notChecked([check], `the plugin rabbitmq_${plugin}_management is disabled`));

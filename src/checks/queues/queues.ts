@@ -6,10 +6,10 @@ import { collectItems } from '../../async/items.js';
 import { type CliError, NotFound, NotPermitted } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { hiddenVhosts, hiddenVhostsReason, queueWithoutStatistics, statisticsOff } from '../facts/missing-data.js';
+import { hiddenVhosts, notCheckedIn, queueWithoutStatistics, statisticsOff } from '../facts/missing-data.js';
 import { askEach, firstNode, type NamedNode } from '../facts/node-queries.js';
 import { isOutOfService, type ScannedQueue, scanQueues } from '../facts/queue-scan.js';
-import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
+import { type AnsweringNode, answering, inScope, type Snapshot } from '../facts/snapshot.js';
 import {
   formatNumber,
   type HealthFinding,
@@ -51,7 +51,7 @@ export const flowChecks = ['dropped', 'unconsumed', 'unaccounted', 'full', ...st
  */
 export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
   const unelected = firstNode(snapshot, 'leaders', async ({ node, name }) => {
-    const queues = (await withoutElectedLeader({ node, name })) ?? [];
+    const queues = ((await withoutElectedLeader({ node, name })) ?? []).filter(inScope(snapshot));
     return queues.length === 0 ? [] : [leaderlessFinding(queues)];
   });
   const all = mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected]));
@@ -83,7 +83,7 @@ async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
   const failure = await firstNode(snapshot, 'leaders', async (member) => {
     parts.push(await judgeQueues(member, checks, snapshot));
     const hidden = await (snapshot.hiddenVhosts?.() ?? hiddenVhosts(member.node.api));
-    if (hidden.length > 0) parts.push(notChecked(all, hiddenVhostsReason(hidden)));
+    parts.push(notCheckedIn(hidden, all));
     return [];
   });
   // All these checks read the same list, so its failure applies to each.
@@ -128,6 +128,7 @@ async function judgeQueues(
   };
   const visit = ({ queue, hasStatistics }: ScannedQueue) => {
     onQueue?.(queue);
+    if (!inScope(snapshot)(queue)) return;
     flow.visit({ queue, hasStatistics });
     work.visit({ queue, hasStatistics });
     const isStream = queue.type === 'stream';

@@ -83,14 +83,15 @@ export async function checkQuorumOfNodes(snapshot: Snapshot): Promise<Outcome> {
 
 /** Lists the check as not checked if a node may have omitted queues from its answer. */
 async function hiddenPart(snapshot: Snapshot): Promise<Outcome> {
+  let hidden: readonly string[] = [];
   const { found, notChecked } = await firstNode(snapshot, 'quorum', async ({ node }) => {
-    const hidden = await (snapshot.hiddenVhosts?.() ?? hiddenVhosts(node.api));
+    hidden = await (snapshot.hiddenVhosts?.() ?? hiddenVhosts(node.api));
     if (hidden.length === 0) return [];
     const filters = await Promise.all(answering(snapshot.nodes).map((one) => mayFilterHealthChecks(one.node.api)));
     if (filters.includes(true)) throw new NotPermitted(hiddenVhostsReason(hidden));
     return [];
   });
-  return { found, notChecked: notChecked.map(({ check, reason }) => ({ check, reason })) };
+  return { found, notChecked: notChecked.map(({ check, reason }) => ({ check, reason, hidden })) };
 }
 
 const lacksMajority = ({ members, online }: Queue): boolean =>

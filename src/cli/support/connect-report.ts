@@ -1,5 +1,6 @@
 import type { Login, Reach } from '../../cluster/first-contact.js';
 import { visible } from '../../format/visible.js';
+import { andMore, joinFirst } from '../../text/first-few.js';
 
 /** Says what works for each member, and which commands the rest would unlock. `doctor` is the command to advise. */
 export function reachReport(
@@ -7,6 +8,7 @@ export function reachReport(
   members: readonly Reach[],
   way: 'SSH' | 'exec' | undefined,
   doctor: string | undefined,
+  asAdministrator: (...words: string[]) => string,
 ) {
   const { user, url, version, seesMembers } = login;
   const width = Math.max(4, ...members.map(({ node }) => node.length));
@@ -23,7 +25,6 @@ export function reachReport(
   };
   const bySsh =
     'stop_app, start_app, reset, join_cluster, plugins, log_tail, backup, add-node, rolling-restart and rolling-upgrade';
-  const isAdministrator = user.tags.includes('administrator');
   const problems = [
     ...explain('http', 'HTTP', 'failover, and health and rolling-restart for the whole cluster'),
     ...(way ? explain('ssh', way === 'SSH' ? way : 'Access by exec', bySsh) : []),
@@ -37,17 +38,28 @@ export function reachReport(
     ...problems,
     ...(problems.length > 0 && doctor ? ['', `To find the causes: ${doctor}`] : []),
     ...(way ? [] : ['', `Without --api-only, SSH would unlock ${bySsh}.`]),
-    ...(seesMembers
-      ? []
-      : [
-          '',
-          'The tag monitoring would show the other members, and let you use list_nodes, cluster_status, health and watch.',
-        ]),
-    ...(isAdministrator
-      ? []
-      : [
-          '',
-          'The tag administrator would let you use add_user, set_permissions, export_definitions and the operations.',
-        ]),
+    ...(seesMembers && login.hidden.length === 0 ? [] : ['', ...accessAdvice(login, asAdministrator)]),
   ].map(visible);
+}
+
+/** Leads to a user who sees everything and can change nothing. Existing tags and permissions stay. */
+function accessAdvice({ user, seesMembers, hidden }: Login, type: (...words: string[]) => string): readonly string[] {
+  const why = seesMembers
+    ? `This user has no permissions in ${joinFirst(
+        hidden.map((name) => JSON.stringify(name)),
+        5,
+      )}. Lists omit what is there, and health warns of that.`
+    : 'The tag monitoring would show the other members, and let you use list_nodes, cluster_status, health and watch.';
+  if (user.isExternal)
+    return [why, 'Grant that in the backend that authenticates the user. Permissions without any rights are enough.'];
+  if (!seesMembers)
+    return [why, `An administrator can add it: ${type('set_user_tags', user.name, ...user.tags, 'monitoring')}`];
+  return [
+    why,
+    'An administrator can grant access without any right to configure, write or read:',
+    ...hidden
+      .slice(0, 5)
+      .map((vhost) => `  ${type('set_permissions', `--vhost=${vhost}`, user.name, '^$', '^$', '^$')}`),
+    ...andMore(hidden.length - 5, '  '),
+  ];
 }
