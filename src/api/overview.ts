@@ -78,8 +78,11 @@ export async function getOverview(api: ManagementApi, columns?: readonly string[
 export const identityColumns: readonly string[] = ['node', 'rabbitmq_version', 'erlang_version'];
 
 /** Fetches the full overview, with statistics. */
-export async function getFullOverview(api: ManagementApi): Promise<Overview> {
-  return expectObject(api, await api.request('GET', path`overview`));
+export async function getFullOverview(api: ManagementApi, columns?: readonly string[]): Promise<Overview> {
+  return expectObject(
+    api,
+    await api.request('GET', path`overview`, columns && { query: { columns: columnList(columns) } }),
+  );
 }
 
 /** Every listener of the cluster; empty without the monitoring tag or without statistics. Throws like `getOverview`. */

@@ -53,6 +53,8 @@ export interface CommandSpec {
   readonly inEveryTool: boolean;
   /** The command targets `this.node`, with no failover. */
   readonly target?: 'node';
+  /** Any member can be the target. If the user names no node, it is one that is well, except under a node tool's name. */
+  readonly failsOver?: true;
   /** If the user names no node, `run` chooses a member, except under a node tool's name. `unless` names an option. */
   readonly choosesNode?: { readonly unless: string };
   /** `run` waits for the target, so it starts even if a silent node is known only by its URL. */

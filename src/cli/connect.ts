@@ -18,6 +18,7 @@ import type { CliProcess } from './process.js';
 import { invokedTool } from './program.js';
 import { createRetry } from './retry.js';
 import type { Terminal } from './terminal.js';
+import { watchRules } from './watch-rules.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
 export async function connect(
@@ -56,6 +57,7 @@ export async function connect(
     signal: command.stopsGracefully && !onlyReads({ command, input }) ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line: string) => terminal.note(line),
     reportGap: onlyReads({ command, input }) ? reportGap : undefined,
+    watch: watchRules(command, input, settings, terminal.interactive, reportGap),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
     ...(input.flags.debug ? { debug: (line: string) => terminal.note(line) } : {}),

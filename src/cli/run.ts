@@ -19,6 +19,7 @@ import type { Invocation } from './invocation.js';
 import { onManyNodes, selectNodes } from './many-nodes.js';
 import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
 import { throwIfNodeDown } from './node-tool-failover.js';
+import { invokedTool } from './program.js';
 import { withOldVersionHint } from './unsupported-version.js';
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
@@ -96,7 +97,8 @@ export class Run {
       if (command.awaitsTarget && error instanceof Unavailable) return cluster.nodes[0];
       throw error;
     };
-    const node = command.target === 'node' ? await cluster.target().catch(unnamed) : undefined;
+    const target = () => (command.failsOver ? this.#wellMember() : cluster.target());
+    const node = command.target === 'node' ? await target().catch(unnamed) : undefined;
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
@@ -264,7 +266,7 @@ export class Run {
     rejectListOptions(this.#listOptions, reason);
     gaps.forgetHidden();
     terminal.note(toolNotice(command.tool, reason));
-    const first = node ?? (await cluster.answering());
+    const first = node ?? (await (httpError instanceof NotOverHttp ? this.#wellMember() : cluster.answering()));
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others])];
     const failures: NodeToolFailure[] = [];
@@ -285,6 +287,12 @@ export class Run {
       }
     }
     throw combineFailures(httpError, failures);
+  }
+
+  /** Under a node tool's name, no further request may change who answers. */
+  #wellMember(): Promise<Node> {
+    const { cluster } = this.#invocation;
+    return (invokedTool() === undefined ? cluster.chooseMember?.() : undefined) ?? cluster.answering();
   }
 
   #instance(node: Node | undefined, toolNode = node): CommandInstance {

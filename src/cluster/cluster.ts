@@ -69,6 +69,10 @@ export interface Cluster {
   failOverTo?(members: readonly string[], peer?: Node): Promise<void>;
   /** Lets `api`, if it fails over, ask these members last. Each call replaces the list. */
   avoid?(members: readonly string[]): void;
+  /** Returns one of the node's APIs with the probes that `api` has. Absent if there are none. */
+  watched?(node: Node, api: ManagementApi): ManagementApi;
+  /** Like `answering`, for an answer that does not come through `api`. First makes sure that the member is well. */
+  chooseMember?(): Promise<Node>;
   /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
   awaitsInstall?: boolean;
   /** The locks by parameter, as the journal shows them. Present if a run has left the only node down. */

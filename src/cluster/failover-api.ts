@@ -1,10 +1,13 @@
 import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
 import { stopwatch } from '../async/clock.js';
 import { CheckFailed, DataError, NotPermitted, Unavailable } from '../errors.js';
+import { InMinority, WaitsForPeer } from './sick-errors.js';
 
 export interface FailoverCandidate {
   readonly name: string;
   readonly api: ManagementApi;
+  /** Takes the requests for `api`, and fails those that another member should get (member-watch.ts). */
+  readonly watched?: ManagementApi | undefined;
 }
 
 export interface FailoverOptions {
@@ -107,7 +110,7 @@ export class FailoverApi implements ManagementApi {
       const limits = attemptTimeouts(remaining, index === candidates.length - 1);
       const elapsed = stopwatch();
       try {
-        const answer = await send(candidate.api, limits);
+        const answer = await send(candidate.watched ?? candidate.api, limits);
         this.#recordAnswer(candidate, failed);
         return answer;
       } catch (error) {
@@ -128,7 +131,9 @@ export class FailoverApi implements ManagementApi {
     for (const { candidate: silent, error } of failed) {
       if (this.#warned.has(silent.name)) continue;
       this.#warned.add(silent.name);
-      this.#options.warn(`${silent.name} does not answer (${shortReason(error)}): using ${candidate.name} instead`);
+      const fault =
+        error instanceof InMinority ? error.message : `${silent.name} does not answer (${shortReason(error)})`;
+      this.#options.warn(`${fault}: using ${candidate.name} instead`);
     }
     this.#warned.delete(candidate.name);
     this.#answering = candidate.api;
@@ -164,7 +169,7 @@ const hungAfter = 30_000;
 
 /** True if the node refused the request. A timeout, Ctrl-C or a local configuration error is not an answer. */
 function isAnswer(error: unknown): boolean {
-  return error instanceof DataError || error instanceof CheckFailed || error instanceof NotPermitted;
+  return [DataError, CheckFailed, NotPermitted, WaitsForPeer].some((Kind) => error instanceof Kind);
 }
 
 /** None of several nodes answered. `why` comes from their errors, preferring `tls`, then `server`. */

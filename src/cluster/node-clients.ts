@@ -93,7 +93,7 @@ export function createApiFactory(
       const login = await apiSettingsOf(settings, host, options, access);
       const api = tellingForbiddenFromMissing(open({ ...login, url }), login.token ? undefined : login.username);
       const { beforeRequest } = options;
-      return beforeRequest ? aroundRequests(api, (_method, send) => beforeRequest(url).then(send)) : api;
+      return beforeRequest ? aroundRequests(api, (_method, send) => beforeRequest(url).then(() => send())) : api;
     });
 }
 

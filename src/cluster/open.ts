@@ -1,15 +1,17 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { getOverview, identityColumns } from '../api/overview.js';
+import { getCurrentUser } from '../api/users.js';
 import { hostOf, isFullName, matchingNode } from '../config/addresses.js';
 import type { NodeSettings } from '../config/node-settings.js';
 import { Passwords, Tokens } from '../config/secrets.js';
 import type { ProcessContext, Settings } from '../config/settings.js';
-import { DataError } from '../errors.js';
+import { asUnknown, DataError } from '../errors.js';
 import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.js';
 import type { Cluster, Node, NodeVersion } from './cluster.js';
 import { memberNames, sortedMembersViaTool, versionViaTool } from './discovery.js';
 import { withExportFallback } from './export-fallback.js';
 import { FailoverApi } from './failover-api.js';
+import { MemberWatch } from './member-watch.js';
 import { timeoutInMs } from './node-clients.js';
 import { type Retry, retrying } from './retry.js';
 import type { WriteGate } from './write-gate.js';
@@ -32,6 +34,7 @@ class ConfiguredCluster implements Cluster {
   readonly #settings: Settings;
   readonly #context: ProcessContext;
   readonly #shared: SharedNodeState;
+  readonly #watch: MemberWatch | undefined;
   /** Unconfigured members, cached so that each node's connection is shared. */
   readonly #found = new Map<string, BrokerNode>();
   /** Undefined with -n, which disables failover until `failOverTo`. */
@@ -58,6 +61,7 @@ class ConfiguredCluster implements Cluster {
     };
     this.listedNames = settings.listedNames;
     this.nodes = settings.nodes.map((node) => this.#open(node));
+    this.#watch = options.watch && new MemberWatch(this, options.watch);
     this.#failover = settings.nodeGiven ? undefined : this.#failingOver();
     this.api = this.#clusterApi();
   }
@@ -91,6 +95,20 @@ class ConfiguredCluster implements Cluster {
 
   avoid(members: readonly string[]): void {
     this.#failover?.avoid(members);
+  }
+
+  watched(node: Node, api: ManagementApi): ManagementApi {
+    return this.#watch?.watched(node, api) ?? api;
+  }
+
+  async chooseMember(): Promise<Node> {
+    if (this.#watch === undefined || Math.max(this.nodes.length, this.listedNames.length) < 2) return this.answering();
+    const isWell = await getCurrentUser(this.#failover ?? this.watched(this.#target, this.#target.address)).catch(
+      asUnknown,
+    );
+    const node = await this.answering();
+    if (isWell) this.#watch.reportSilentPeers(node);
+    return node;
   }
 
   async target(): Promise<Node> {
@@ -138,7 +156,7 @@ class ConfiguredCluster implements Cluster {
   }
 
   #clusterApi(): ManagementApi {
-    return withExportFallback(this.#retrying(this.#failover ?? this.#target.api), {
+    return withExportFallback(this.#retrying(this.#failover ?? this.watched(this.#target, this.#target.api)), {
       nodes: this.#shared.apiOnly ? undefined : () => this.#exporters(),
       warn: this.#context.warn,
     });
@@ -215,7 +233,11 @@ class ConfiguredCluster implements Cluster {
   }
 
   #failingOver(): FailoverApi {
-    const candidate = (node: BrokerNode) => ({ name: node.name, api: node.address });
+    const candidate = (node: BrokerNode) => ({
+      name: node.name,
+      api: node.address,
+      watched: this.watched(node, node.address),
+    });
     return new FailoverApi({
       name: this.name,
       candidates: this.nodes.map(candidate),

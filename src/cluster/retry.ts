@@ -142,22 +142,22 @@ const wasNeverSent = (error: unknown): boolean =>
 
 type Around = <T>(
   method: Method,
-  send: () => Promise<T>,
+  send: (changed?: RequestOptions) => Promise<T>,
   isStreamed: boolean,
   path: Path,
   options?: RequestOptions,
 ) => Promise<T>;
 
-/** Passes each request through `around`. For a streamed answer, `send` resolves at the first chunk. */
+/** Passes each request through `around`. For a streamed answer, `send` resolves at the first chunk. It takes other options. */
 export function aroundRequests(api: ManagementApi, around: Around): ManagementApi {
   async function* streamed<T>(
     method: Method,
     path: Path,
     options: RequestOptions | undefined,
-    open: () => AsyncIterable<T>,
+    open: (options: RequestOptions | undefined) => AsyncIterable<T>,
   ): AsyncGenerator<T, void> {
-    const begin = async () => {
-      const rest = open()[Symbol.asyncIterator]();
+    const begin = async (changed = options) => {
+      const rest = open(changed)[Symbol.asyncIterator]();
       return { first: await rest.next(), rest };
     };
     const { first, rest } = await around(method, begin, true, path, options);
@@ -171,9 +171,10 @@ export function aroundRequests(api: ManagementApi, around: Around): ManagementAp
     get url() {
       return api.url;
     },
-    request: (method, path, options) => around(method, () => api.request(method, path, options), false, path, options),
-    stream: (method, path, options) => streamed(method, path, options, () => api.stream(method, path, options)),
-    items: (path, options) => streamed('GET', path, options, () => api.items(path, options)),
+    request: (method, path, options) =>
+      around(method, (changed = options) => api.request(method, path, changed), false, path, options),
+    stream: (method, path, options) => streamed(method, path, options, (own) => api.stream(method, path, own)),
+    items: (path, options) => streamed('GET', path, options, (own) => api.items(path, own)),
     close: () => api.close(),
   };
 }

@@ -13,6 +13,7 @@ export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override readonly partialAnswer = 'always';
   static override repeatable = true;
   static override readonly target = 'node';
+  static readonly failsOver = true;
   static override allNodes = true;
   static override timeout = 60;
   static override examples = [

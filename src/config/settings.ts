@@ -206,6 +206,8 @@ export interface ProcessContext extends PasswordInputs {
   readonly warn: (line: string) => void;
   /** Present if the command only reads. A change that was made must not end as a failure. */
   readonly reportGap?: ReportGap | undefined;
+  /** Without these, a member that hangs is skipped only after its share of the timeout. */
+  readonly watch?: WatchRules | undefined;
   /** Aborted by Ctrl-C: ends every request and every remote command. */
   readonly signal?: AbortSignal | undefined;
   /** Requests and remote commands, redacted: for --debug. */
@@ -224,4 +226,16 @@ export interface ProcessContext extends PasswordInputs {
   readonly openApi?: ((settings: ApiSettings) => ManagementApi) | undefined;
   /** Replaces SSH and local processes in tests. */
   readonly openHost?: ((settings: NodeSettings) => Host) | undefined;
+}
+
+/** What a command does about a member that hangs, waits for a peer, or is cut off. */
+export interface WatchRules {
+  /** Other members may be asked about a silent one. */
+  readonly asksPeers: boolean;
+  /** Leaves a member of the minority for one of the majority. */
+  readonly seeksMajority: boolean;
+  /** Who answers a read that waits for a silent peer: the members that are well, or the node tool. By default it waits. */
+  readonly besideSilentPeer?: 'known' | 'node-tool' | undefined;
+  readonly reportMinority?: ReportGap | undefined;
+  readonly reportSilence?: ReportGap | undefined;
 }

@@ -3,6 +3,7 @@ import type { ClusterNode } from '../api/nodes.js';
 import { expectList } from '../api/shapes.js';
 import { latestInLog, reasonInLog } from '../checks/facts/boot-failures.js';
 import { explainFailedBoot } from '../checks/facts/failed-boot.js';
+import { silenceOfMachine } from '../checks/facts/silent-nodes.js';
 import { explainContainer } from '../checks/machine/container.js';
 import { readLogTail } from '../checks/machine/machine-inspection.js';
 import { staleNameIn } from '../checks/machine/own-name.js';
@@ -31,6 +32,7 @@ import {
 export interface HttpAnswer {
   readonly view?: readonly ClusterNode[] | undefined;
   readonly problem?: CliError | undefined;
+  readonly isMissed?: boolean;
 }
 
 export interface Sources {
@@ -68,9 +70,10 @@ export async function collectFacts(
 export async function factsUnlessSound(
   cluster: Cluster,
   nodes: readonly Node[],
-  apiOnly: boolean,
+  { apiOnly = false, answers: given }: Sources,
 ): Promise<readonly NodeFacts[]> {
-  const answers = new Map(await Promise.all(nodes.map(async (node) => [node.name, await askHttp(node)] as const)));
+  const ask = async (node: Node) => [node.name, given?.get(node.name) ?? (await askHttp(node))] as const;
+  const answers = new Map(await Promise.all(nodes.map(ask)));
   const names = [...answers.keys()].toSorted();
   const isSound = [...answers].every(([name, { view = [] }]) => {
     const { running, partitions = [] } = viewIn(name, view);
@@ -93,7 +96,9 @@ async function factsOf(node: Node, { apiOnly = false, answers }: Sources, balanc
     balancer !== undefined && node.address.url === balancer
       ? ({} as HttpAnswer)
       : (answers?.get(name) ?? askHttp(node)),
-    apiOnly ? undefined : readMachine(node).catch(asProblem),
+    apiOnly
+      ? undefined
+      : ((await silenceOfMachine(node, answers?.get(name) ?? {}, 3000)) ?? readMachine(node).catch(asProblem)),
   ]);
   const answered = answer.view && viewIn(name, answer.view);
   const view = answered?.running.includes(name) ? answered : undefined;

@@ -3,6 +3,7 @@ import { withoutClientEntries } from '../checks/facts/log-entries.js';
 import type { InspectedNode } from '../checks/machine/connectivity.js';
 import { areUsedUp, describeUsedUp } from '../checks/machine/descriptors.js';
 import { readLogTail } from '../checks/machine/machine-inspection.js';
+import { hangingAdvice } from '../checks/nodes/reach.js';
 import type { Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
 import { ToolCannotConnect } from '../cluster/tool-connection.js';
@@ -12,11 +13,12 @@ import { commandToType, containerOfNode, lines } from '../text/advice.js';
 
 /**
  * Finds a fault of which the other checks see only symptoms, or nothing: no file descriptors, a host name with a stale
- * address, or a broker that runs with a former cookie.
+ * address, or a broker that runs with a former cookie. A node that `isSilent` gets no questions.
  */
 export async function findHiddenCause(
   target: InspectedNode,
   others: readonly InspectedNode[],
+  isSilent = false,
 ): Promise<DoctorItem | undefined> {
   const { node, machine } = target;
   const { descriptors, staleName } = machine.facts ?? {};
@@ -24,6 +26,7 @@ export async function findHiddenCause(
     const { problem, advice } = await describeUsedUp(node.name, descriptors, await answeringPeer(others));
     return failure('file descriptors', `the node ${problem}`, advice);
   }
+  if (isSilent) return undefined;
   const { service, result } = machine.probe ?? {};
   if (staleName !== undefined && service !== undefined && service !== 'unknown') {
     // Behind NAT, a foreign address can lead back to the machine.
@@ -59,7 +62,10 @@ async function describeCookie({ node, machine }: InspectedNode, others: readonly
     return failure(
       'node tool',
       'cannot connect to the broker, although it runs',
-      'Its cookie file has changed since its start. If it has another cookie now, put the former one back.',
+      // A broker writes the file itself during its first boot.
+      (machine.facts?.cookieChangedAt ?? 0) > (machine.probe?.startedAt ?? 0) + 30
+        ? 'Its cookie file has changed since its start. If it has another cookie now, put the former one back.'
+        : hangingAdvice(node.name),
     );
   const refusing = await Promise.all(others.map(refusesItsFile));
   const alike = others.filter((_, index) => refusing[index]).map((other) => other.node.name);

@@ -7,11 +7,13 @@ import {
   firstFailure,
   skipped,
 } from '../checks/doctor-item.js';
+import { membersUnlessSlow } from '../checks/facts/silent-nodes.js';
 import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/facts/snapshot.js';
 import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/machine/connectivity.js';
 import { describeLogs } from '../checks/machine/disk-use.js';
 import { checkMachine } from '../checks/machine/machine.js';
 import { inspectMachine } from '../checks/machine/machine-inspection.js';
+import { hangs } from '../checks/nodes/reach.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster } from '../cluster/load-balancer.js';
 import { findRealName } from '../cluster/real-name.js';
@@ -33,6 +35,7 @@ import { findHiddenCause } from './hidden-cause.js';
 import { withHiddenCause, withIncident, withoutCookieCopy, withoutUpgrade, withReplicas } from './incident-branch.js';
 import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.js';
 import { checkRefusedClients } from './refused-clients.js';
+import { findSilent, ifMachineSilent, silentBranch } from './silent-branch.js';
 
 /** The part of the command context that `doctor` uses. */
 export interface DoctorContext {
@@ -93,18 +96,28 @@ export async function examine(
   askHealth?: AskHealth,
 ): Promise<readonly ExaminedNode[]> {
   const entry = addressOfCluster(cluster);
-  const targets = names.length > 0 ? await cluster.named(names) : await everyNode(cluster);
+  const named = names.length > 0 ? await cluster.named(names) : undefined;
   const inspected = new Map<Node, InspectedNode>();
   // Without a cluster, the default node is the local one, which is unrelated to the named nodes.
   const standalone = names.length > 0 && settings.isLocalByDefault;
-  const peers = standalone ? [] : await everyNode(cluster);
+  const apiOnly = settings.apiOnly.value;
+  const listed = standalone ? [] : await membersUnlessSlow(cluster).catch((error) => asUnknown(error) ?? null);
+  let peers = standalone ? [] : withConfigured(cluster, listed ?? undefined);
+  const triage = findSilent([...new Set([...(named ?? []), ...peers])]);
+  // A busy cluster lists its members late, and the config file may lack some.
+  if (listed === undefined && (await triage).size === 0) peers = await everyNode(cluster);
+  const targets = named ?? peers;
   await Promise.all(
     [...new Set([...targets, ...peers])].map(async (node) => {
-      inspected.set(node, { node, machine: await inspectMachine(node, settings.apiOnly.value) });
+      const machine = await Promise.race([inspectMachine(node, apiOnly), ifMachineSilent(node, triage)]);
+      inspected.set(node, { node, machine });
     }),
   );
+  const silent = await triage;
   let answers: Promise<readonly NodeAnswers[]> | undefined;
   const checkHttp = async (node: Node): Promise<Branch> => {
+    const silence = silent.get(node.name);
+    if (silence !== undefined) return silentBranch(silence);
     // A node that does not answer may be known only by its URL.
     const own = await checkHttpAccess(
       node,
@@ -122,10 +135,13 @@ export async function examine(
     Promise.all(
       targets.map(async (node) => {
         const misnamed = peers.includes(node) ? undefined : await checkName(cluster, node, inspected);
-        return misnamed ?? examineOne(node, inspected, checkHttp, entry);
+        return misnamed ?? examineOne(node, inspected, checkHttp, entry, silent.has(node.name));
       }),
     ),
-    standalone ? [] : factsUnlessSound(cluster, [...inspected.keys()], settings.apiOnly.value),
+    // The tools of a node that hangs or waits would do the same.
+    standalone || silent.values().some((one) => hangs(one) || one.sight)
+      ? []
+      : factsUnlessSound(cluster, [...inspected.keys()], { apiOnly, answers: silent }),
   ]);
   const givenUp = facts.filter((one) => isGivenUp(one, facts)).map(({ name }) => name);
   const isAlone = (node: string) => facts.some((one) => one.name === node && ownMembers(one).length === 1);
@@ -140,7 +156,7 @@ export async function examine(
   const running = targets.filter((node) => inspected.get(node)?.machine.probe?.service === 'active');
   const isSound = (name: string) => diagnosed.some((one) => one.node === name && firstFailure(one) === undefined);
   // Only a node without a failed check lacks an explanation. The others may let the requests of `health` hang.
-  const needsHealth = !standalone && targets.some(({ name }) => isSound(name));
+  const needsHealth = !standalone && silent.size === 0 && targets.some(({ name }) => isSound(name));
   const [symptoms = [], ...logs] = await Promise.all([
     needsHealth ? askHealth?.().catch(asUnknown) : undefined,
     ...running.map(
@@ -192,13 +208,14 @@ async function examineOne(
   inspected: ReadonlyMap<Node, InspectedNode>,
   checkHttp: (node: Node) => Promise<Branch>,
   entry: ManagementApi | undefined,
+  isSilent: boolean,
 ): Promise<ExaminedNode> {
   const target = inspected.get(node);
   const others = [...inspected.values()].filter((other) => other.node !== node);
   const [between, here, cause, machine] = await Promise.all([
     target === undefined ? undefined : checkPeerConnections(target, others),
     checkHttp(node),
-    target && findHiddenCause(target, others),
+    target && findHiddenCause(target, others, isSilent),
     target && withLogs(checkMachine(node.name, target.machine), node),
   ]);
   const answersHttp = here.items.every(({ level }) => level !== 'failed');
@@ -211,9 +228,12 @@ async function examineOne(
   const asked = shared ? withApi(node, shared) : node;
   const [broker, threshold, listeners] = await Promise.all([
     checkBroker(asked, answersHttp ? route : 'none'),
-    target?.machine.probe?.service === 'active'
+    target?.machine.probe?.service === 'active' && !isSilent
       ? checkAlarmThreshold(asked, answersHttp)
-      : skipped('memory-limit', 'not checked: this needs the process of a running node'),
+      : skipped(
+          'memory-limit',
+          `not checked: this needs ${isSilent ? 'an answer of the node' : 'the process of a running node'}`,
+        ),
     answersHttp && route === 'own' ? checkTlsListeners(node, target?.machine.probe !== undefined) : [],
   ]);
   const branches = [
@@ -248,7 +268,10 @@ const withoutAdvice = (branches: readonly Branch[]): readonly Branch[] =>
 
 /** Returns the nodes of the config file plus, if any node answers, the members. */
 export async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
-  const members = await cluster.members().catch(asUnknown);
+  return withConfigured(cluster, await cluster.members().catch(asUnknown));
+}
+
+function withConfigured(cluster: Cluster, members: readonly Node[] | undefined): readonly Node[] {
   if (members === undefined) return cluster.nodes;
   return [...new Set([...cluster.nodes.filter(({ name }) => name.includes('@')), ...members])];
 }

@@ -17,7 +17,7 @@ function suspectsOf(symptoms: readonly HealthFinding[], nodes: Snapshot['nodes']
 }
 
 /**
- * Asks the machines only if a node is down, apart or `givenUp`. While a node hangs, every answer of its peers would
+ * Asks the machines only if a node is down, apart or `givenUp`. While a node hangs or is awaited, every answer of its peers would
  * wait for it. Without `diagnoses`, asks only whether the nodes that were given up answer over HTTP.
  */
 export async function factsForCauses(
@@ -26,7 +26,7 @@ export async function factsForCauses(
   { skipped, diagnoses, givenUp }: { skipped: readonly string[]; diagnoses: boolean; givenUp: readonly string[] },
 ): Promise<readonly NodeFacts[]> {
   const hasSuspects = suspectsOf(symptomsIn(found, skipped), nodes).length > 0;
-  const asksMachines = diagnoses && !nodes.some((node) => hangs(node) && !givenUp.includes(node.name));
+  const asksMachines = diagnoses && !nodes.some((node) => (hangs(node) || node.sight) && !givenUp.includes(node.name));
   if (givenUp.length === 0 && !(hasSuspects && asksMachines)) return [];
   // Behind a load balancer, a view may come from any node.
   const answers = new Map<string, HttpAnswer>(

@@ -4,6 +4,7 @@ import { systemClock } from '../async/clock.js';
 import { checkChannelLimits } from '../checks/applications/channel-limit.js';
 import { hiddenVhosts } from '../checks/facts/missing-data.js';
 import { eachNode } from '../checks/facts/node-queries.js';
+import { membersUnlessSlow } from '../checks/facts/silent-nodes.js';
 import {
   answering,
   askedDirectly,
@@ -92,7 +93,13 @@ export interface HealthOptions {
  */
 export async function takeHealth(cluster: Cluster, options: HealthOptions): Promise<HealthReport> {
   const entry = addressOfCluster(cluster);
-  return checkNodes(cluster, await everyNode(cluster), entry, options);
+  const known = await everyNode(cluster);
+  const report = await checkNodes(cluster, known ?? cluster.nodes, entry, options);
+  // A busy cluster lists its members late, and the config file may lack some.
+  const names = report.nodes.map(({ name }) => name);
+  return known || names.length <= cluster.nodes.length
+    ? report
+    : checkNodes(cluster, await cluster.named(names), entry, options);
 }
 
 /** Like `takeHealth`, for a caller that knows the nodes and the result of `addressOfCluster`. */
@@ -196,12 +203,12 @@ export function skippedChecks({ skip, limits, queues, diagnoses }: HealthOptions
   ];
 }
 
-/** Returns the nodes of the config file plus, if any node answers, the members. */
-async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
+/** Returns the nodes of the config file plus, if any node answers, the members. Undefined if their list is slow. */
+async function everyNode(cluster: Cluster): Promise<readonly Node[] | undefined> {
   const named = () => cluster.nodes.filter(({ name }) => name.includes('@'));
   try {
-    const members = await cluster.members();
-    return [...new Map([...members, ...named()].map((node) => [node.name, node])).values()];
+    const members = await membersUnlessSlow(cluster);
+    return members && [...new Map([...members, ...named()].map((node) => [node.name, node])).values()];
   } catch (error) {
     // Refused logins, timeouts and nodes that the node tool finds down are reported per node later.
     const nodeErrors = [Unavailable, NotPermitted, TimedOut, CheckFailed];

@@ -53,13 +53,15 @@ export interface Alarm {
  * answer (drained, or its port is blocked) leaves a gap. Propagates errors from the node's own API.
  */
 export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise<ClusterStatus> {
-  const { api, overview } = await fetchNodeOverview(node);
+  const { api, overview } = await fetchNodeOverview(node, cluster);
   // Behind a load balancer, this may be another node than the target.
   const answering = overview.node ?? node.name;
   // Query configured nodes early if they have listeners, and so are running. A tunnel to any other would be wasted.
   const alive = new Set(overview.listeners?.map((listener) => listener.node));
+  // An overview that did not come over HTTP stands in for one that waits for a peer, as those of the others would.
   const reportsAllVersions =
-    isPlainProduct(overview) && hasFeature(overview.rabbitmq_version ?? '', 'erlang_release_of_members');
+    'isStandIn' in overview ||
+    (isPlainProduct(overview) && hasFeature(overview.rabbitmq_version ?? '', 'erlang_release_of_members'));
   const early = reportsAllVersions ? [] : cluster.nodes.filter(({ name }) => alive.has(name) && name !== answering);
   const pending = new Map(early.map((peer) => [peer.name, queryPeer(peer.name, async () => peer)]));
   for (const replies of pending.values()) replies.catch(() => {});
@@ -112,6 +114,15 @@ export async function gatherClusterStatus(node: Node, cluster: Cluster): Promise
 /** The printed columns of /api/nodes. The full response has 70 numbers per node. */
 const columns = 'name type running being_drained processors partitions erlang_version rabbitmq_version'.split(' ');
 
+const overviewColumns = [
+  ...identityColumns,
+  'product_name',
+  'product_version',
+  'cluster_name',
+  'cluster_tags',
+  'listeners',
+];
+
 /** False for a distribution with its own product name or version, which each node reports only for itself. */
 const isPlainProduct = ({ product_name, product_version, rabbitmq_version }: Overview): boolean =>
   product_name === 'RabbitMQ' && product_version === rabbitmq_version;
@@ -123,11 +134,15 @@ type VersionField = 'product_name' | 'product_version' | 'rabbitmq_version' | 'e
  * Fetches the overview first. It names the answering node, which saves an identity check, and a wrong password causes
  * only one failed login.
  */
-async function fetchNodeOverview(node: Node): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
-  const overview = await getFullOverview(node.address);
-  if (overview.node === node.name) return { api: node.address, overview };
+async function fetchNodeOverview(
+  node: Node,
+  cluster: Cluster,
+): Promise<{ readonly api: ManagementApi; readonly overview: Overview }> {
+  const address = cluster.watched?.(node, node.address) ?? node.address;
+  const overview = await getFullOverview(address, overviewColumns);
+  if (overview.node === node.name) return { api: address, overview };
   try {
-    return { api: node.api, overview: await getFullOverview(node.api) };
+    return { api: node.api, overview: await getFullOverview(node.api, overviewColumns) };
   } catch (error) {
     if (!(error instanceof Unavailable) || !(await nodesBehind(node.address)).has(node.name)) throw error;
     return { api: node.address, overview };

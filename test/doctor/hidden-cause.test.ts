@@ -33,3 +33,7 @@ test('a running broker whose name leads to no epmd has a stale address', async (
   const target = inspected(mq1, facts, 'unable to connect to epmd (port 4369) on mq1: address');
   expect(await findHiddenCause(target, [])).toMatchObject({ name: 'own name', level: 'failed' });
 });
+
+test('a node that hangs is not asked, so its cookie gets no blame', async () => {
+  expect(await findHiddenCause(inspected(mq1, { cookieChangedAt: 100 }), [], true)).toBeUndefined();
+});

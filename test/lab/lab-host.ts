@@ -131,6 +131,23 @@ ${calmEnvironment}`;
     await pullPlug(this.#lab.prefix, this.name);
   }
 
+  /** Unlike after `powerOff`, its ports do not refuse connections: nothing answers until `forgetPartitions`. */
+  async powerOffSilently(): Promise<void> {
+    // The host still answers ARP, so its neighbours do not learn that it is unreachable.
+    for (const address of [`${this.#lab.subnet}.1`, ...this.#lab.hosts.map((host) => host.address)])
+      await loseTraffic(this.name, address);
+    await this.powerOff();
+  }
+
+  /** Stops the broker's Erlang VM, which keeps its connections. */
+  async freezeBroker(): Promise<void> {
+    await this.#signalBroker('STOP');
+  }
+
+  async thawBroker(): Promise<void> {
+    await this.#signalBroker('CONT');
+  }
+
   /** Boots the host again, with the disk it had. */
   async powerOn(): Promise<void> {
     await boot(this.#lab.prefix, this.name);
@@ -170,6 +187,12 @@ ${calmEnvironment}`;
   async #start(unit: string): Promise<void> {
     await this.run(['systemctl', 'reset-failed', unit]);
     await this.#systemctl('start', unit);
+  }
+
+  async #signalBroker(signal: string): Promise<void> {
+    const pidFile = `/var/lib/rabbitmq/mnesia/${this.node}.pid`;
+    const { code, stderr } = await this.run(['pkill', `--signal=${signal}`, '--pidfile', pidFile]);
+    if (code !== 0) throw new Error(`${this.name}: no broker got the signal ${signal}: ${stderr.trim()}`);
   }
 
   async #systemctl(...argv: readonly string[]): Promise<void> {

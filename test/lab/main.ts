@@ -29,7 +29,9 @@ const usage = `npm run lab -- COMMAND
   partition HOST      cuts a host off from the others; heal HOST undoes it
   stop-sshd HOST      start-sshd HOST undoes it
   kill-broker HOST    start-broker HOST undoes it
-  power-off HOST      power-on HOST undoes it
+  freeze HOST         stops the broker's Erlang VM; thaw HOST undoes it
+  power-off HOST [--silent]
+                      its ports then refuse connections, or do not answer; power-on HOST undoes it
   brokers [N]         N brokers (3) on this machine, test_rabbit_1 …, until Ctrl-C
 `;
 
@@ -50,8 +52,13 @@ const commands: Record<string, (args: readonly string[]) => Promise<void>> = {
   'start-sshd': async ([name]) => hostOf(name).host.startSsh(),
   'kill-broker': async ([name]) => hostOf(name).host.killBroker(),
   'start-broker': async ([name]) => hostOf(name).host.startBroker(),
-  'power-off': async ([name]) => hostOf(name).host.powerOff(),
-  'power-on': async ([name]) => hostOf(name).host.powerOn(),
+  freeze: async ([name]) => hostOf(name).host.freezeBroker(),
+  thaw: async ([name]) => hostOf(name).host.thawBroker(),
+  'power-off': async ([name, how]) => hostOf(name).host[how === '--silent' ? 'powerOffSilently' : 'powerOff'](),
+  'power-on': async ([name]) => {
+    await hostOf(name).host.forgetPartitions();
+    await hostOf(name).host.powerOn();
+  },
   brokers,
   watch,
 };

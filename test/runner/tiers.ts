@@ -40,6 +40,7 @@ export const sweepFiles = [
   'hosts/access/',
   'hosts/advice/',
   'hosts/ansible.test.ts',
+  'hosts/answers/',
   'hosts/any-node.test.ts',
   'hosts/awkward-names.test.ts',
   'hosts/boot-definitions.test.ts',

@@ -28,7 +28,9 @@ withOwnLab({ suite, hosts: 3, prefix: 'sccost' }, 'the cost of commands', (lab) 
           .not.toMatch(/(add|delete)_(member|replica) |restart_stream |quorum_status/);
         continue;
       }
-      expect.soft(cost.requests.length, command).toBeLessThanOrEqual(before.requests.length + 5);
+      // A slow answer gets probes, whose number depends on the machine.
+      const asked = cost.requests.filter((request) => !/^GET (whoami|auth\/attempts)/.test(request));
+      expect.soft(asked.length, command).toBeLessThanOrEqual(before.requests.length + 5);
       expect.soft(cost.toolStarts.length, command).toBeLessThanOrEqual(before.toolStarts.length + 1);
       expect.soft(cost.queueLists, command).toBeLessThanOrEqual(4);
       const lines = cost.stdout.split('\n');

@@ -4,6 +4,7 @@ import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { getFullOverview, type Overview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import { whoAmI } from '../../api/users.js';
+import { pause } from '../../async/clock.js';
 import { hasBooted, listensForAmqp } from '../../cluster/booted.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
 import { isServerError } from '../../cluster/fallback.js';
@@ -20,9 +21,10 @@ import {
   type Thresholds,
 } from '../finding.js';
 import { statisticsOff } from './missing-data.js';
+import { explainingSilence, type Silence } from './silent-nodes.js';
 
 /** One node's own responses, or the error that prevented them. */
-export interface NodeAnswers {
+export interface NodeAnswers extends Pick<Silence, 'isMissed' | 'sight'> {
   readonly name: string;
   readonly node: Node;
   readonly overview?: Overview;
@@ -64,7 +66,16 @@ export interface Snapshot {
 }
 
 /** Queries all nodes in parallel, each through its own listener. A failure is recorded, not thrown. */
-const askNodes = (nodes: readonly Node[]): Promise<readonly NodeAnswers[]> => Promise.all(nodes.map(askNode));
+export function askNodes(nodes: readonly Node[]): Promise<readonly NodeAnswers[]> {
+  const explain = explainingSilence(nodes);
+  return Promise.all(
+    nodes.map(async (node) => {
+      const answers = askNode(node);
+      const silence = async () => ({ name: node.name, node, ...(await explain(node)) });
+      return (await Promise.race([answers, pause(1000)])) ?? Promise.race([answers, silence()]);
+    }),
+  );
+}
 
 /** Selects the objects of the virtual hosts that are checked. */
 export const inScope =

@@ -1,4 +1,5 @@
 import { ApiUnavailable, NoConnectionInTime } from '../../api/errors.js';
+import { hasMajority } from '../../cluster/sight.js';
 import { asUnknown, NotPermitted, TimedOut } from '../../errors.js';
 import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../../text/advice.js';
 import { answering, type NodeAnswers, rowOf, type Snapshot } from '../facts/snapshot.js';
@@ -18,14 +19,21 @@ export function checkReach({ nodes }: Snapshot, members: readonly string[], isOu
       (members.length === 0 || members.includes(name)),
   );
   const hanging = nodes.filter(hangs).map(({ name }) => name);
-  const waiting = hanging.length === 0 ? [] : silent.filter(waitsForPeer);
+  // The majority is not to blame for a node that it waits for.
+  const awaitedBy = ({ sight }: NodeAnswers) =>
+    hanging.length > 0 || !sight || !hasMajority(sight)
+      ? hanging
+      : sight.awaited.filter((name) =>
+          silent.some((one) => one.name === name && !(one.sight && hasMajority(one.sight))),
+        );
+  const waiting = silent.filter((member) => waitsForPeer(member) && awaitedBy(member).length > 0);
   const found = silent.filter((member) => !waiting.includes(member));
   return outcome(
     found.map((member) => findingOf(member, nodes, waiting)),
-    waiting.map(({ name: node }) => ({
+    waiting.map((member) => ({
       check: 'reach',
-      node,
-      reason: `it answers local requests, but cluster-wide requests wait for ${joinNames(hanging)}`,
+      node: member.name,
+      reason: `it answers local requests, but cluster-wide requests wait for ${joinNames(awaitedBy(member))}`,
     })),
   );
 }
@@ -59,6 +67,13 @@ function findingOf(member: NodeAnswers, nodes: readonly NodeAnswers[], waiting: 
       ...finding,
       problem: `hangs: its port accepts connections but does not answer${others}`,
       advice: hangingAdvice(member.name),
+    };
+  }
+  if (member.sight !== undefined) {
+    return {
+      ...finding,
+      problem: `is cut off: it runs, but gets no answer from ${joinNames(member.sight.awaited)}`,
+      advice: `Check the network between the nodes (port 25672, both directions): ${commandToType('doctor', [member.name])}`,
     };
   }
   if (waitsForPeer(member)) {

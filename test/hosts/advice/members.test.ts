@@ -97,7 +97,8 @@ withLab('trixie', 'the advice of health about members and replicas', (lab) => {
   test('a former member that still counts the others', async () => {
     await host(2).reset();
     await toolSays(host(2), 'eval', `mnesia_lib:add({schema, disc_copies}, '${host(0).node}').`);
-    expect(await follow('cluster_status', health())).toContain(host(2).node);
+    // It sees no majority of the members that it counts.
+    expect(await follow('cluster_status', health(), { code: 69 })).toContain(host(2).node);
     await host(2).stopBroker();
   });
 
