@@ -42,7 +42,7 @@ const patience = 3500;
 const serverPatience = 9500;
 const probeDeadline = 30_000;
 
-async function look(node: Node, names: readonly string[], onSide: (sight?: Sight) => void) {
+async function look(node: Node, names: readonly string[], onSide: (sight: Sight) => void) {
   const api = forProbes(node.address, { deadline: probeDeadline });
   const elapsed = stopwatch();
   if (!canSeeAllObjects(await getCurrentUser(api))) return undefined;
@@ -67,11 +67,9 @@ async function look(node: Node, names: readonly string[], onSide: (sight?: Sight
       if (hasMajority(sight)) onSide(sight);
     };
     for (const name of names) void call(name);
-    await pause(1000);
+    await pause(patience - 300 + slowness);
     // Older versions list the members before such a call, so not even the call to the node itself returns.
     const canCall = runs.get(node.name) === true;
-    if (!canCall) onSide();
-    await pause(patience - 1300 + slowness);
     const awaited = members.filter((name) => !runs.has(name));
     if (canCall && awaited.length > 0) return { members, missing: members.filter((name) => !runs.get(name)), awaited };
     if (isListed) return listed;

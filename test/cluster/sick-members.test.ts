@@ -61,7 +61,7 @@ async function open({ frozen = [], stopped = [], cutOff, isDropped = false, take
       answer(new URL(url).hostname, method, target, options?.deadline);
     return { url, request, items: itemsByRequest(request), stream: never as never, close: async () => {} };
   };
-  const known = Buffer.from(JSON.stringify({ queues: [{ name: 'known' }] })).toString('base64');
+  const known = Buffer.from(JSON.stringify({ sight: { awaited: [] }, queues: [{ name: 'known' }] })).toString('base64');
   const file = `[clusters.prod]\nnodes = ["rabbit@a", "rabbit@b", "rabbit@c"]\napi = { username = "ops", password = "pw" }`;
   const { config } = await parseConfig(file, 'c.toml');
   const machine = { hostname: 'lap', user: 'me' };
@@ -132,9 +132,15 @@ test.each([true, false])('a read leaves the minority (dropped: %s)', async (isDr
 test.each<World>([
   { cutOff: 'a', isDropped: true, node: 'rabbit@a' },
   { frozen: ['b', 'c'], isDropped: true },
+  {
+    cutOff: 'a',
+    isDropped: true,
+    node: 'rabbit@a',
+    takes: (_host, target) => (/^(nodes|auth)/.test(target) ? 2500 : 5),
+  },
 ])('the answer of a minority is partial: %o', async (world) => {
   const { users, gaps } = await open(world);
-  expect(await within(3000, users())).toEqual([{ name: 'from a' }]);
+  expect(await within(6000, users())).toEqual([{ name: 'from a' }]);
   expect(gaps).toMatchObject([{ exitCode: 69, message: expect.stringContaining('rabbit@b and rabbit@c may be') }]);
 });
 

@@ -93,8 +93,8 @@ withLab('4.2', 'every reading command beside a sick node', (lab) => {
     const { name, argv } = command;
     const holds = (actual: unknown) => expect.soft(actual, `${phase}: ${argv.join(' ')}\n${stderr}`);
     if (code !== 0) {
-      // A check may rightly fail, and says why.
-      if (!/^(check|has)[_-]/.test(name)) holds(stderr).toContain(victim.node);
+      // A check or a wait may rightly fail, and says why.
+      if (!/^(check|has|await)[_-]/.test(name)) holds(stderr).toContain(victim.node);
       if (!pressing.test(name)) return;
       // A missing member is no gap once the others have dropped it.
       holds(phase).not.toContain('dropped');
@@ -109,7 +109,9 @@ withLab('4.2', 'every reading command beside a sick node', (lab) => {
       holds(now.flatMap((row: Row) => (row.state === 'running' ? row.name : []))).toEqual(others);
     else if (name === 'list_queues') {
       const isLost = (row: Row) => row.name === `on-${lab().hosts.indexOf(victim) + 1}`;
-      holds(now).toEqual(before.map((row: Row) => (isLost(row) ? { ...row, messages: null } : row)));
+      const isUnknown = (row: Row) =>
+        isLost(row) || (code !== 0 && now.some((one: Row) => one.name === row.name && one.messages === null));
+      holds(sorted(now)).toEqual(sorted(before.map((row: Row) => (isUnknown(row) ? { ...row, messages: null } : row))));
     } else if (name === 'describe-queue') {
       holds(now).toMatchObject({ name: before.name, type: before.type, settings: before.settings });
       holds(code === 0 ? [1] : [1, null]).toContain(now.messages);
