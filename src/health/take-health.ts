@@ -40,6 +40,7 @@ import type { GivenUp } from '../cluster/runs/given-up.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { unlessLocalFailure } from '../system/local-failure.js';
+import { advisingThrough } from '../text/advice.js';
 import { accessFindings } from './access.js';
 import { factsForCauses, withCauses } from './causes.js';
 import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
@@ -126,6 +127,8 @@ async function judgeNodes(
   const nodes = await withToolFigures(membersFirst(asked.filter(({ name }) => !givenUp.includes(name))), apiOnly, skip);
   throwIfNoneCanBeAsked(nodes);
   const [first] = answering(nodes);
+  // A command for the cluster must not go to a node that runs apart from it.
+  using _route = advisingThrough(known.some(({ name }) => name === first?.name) ? undefined : first?.name);
   let hidden: Promise<readonly string[]> | undefined;
   const snapshot: Snapshot = {
     cluster,

@@ -31,6 +31,13 @@ export function setAdviceRoute(newRoute: AdviceRoute = emptyRoute): void {
   route = newRoute;
 }
 
+/** Until it is disposed, advice that names no node goes through `member` instead of the node of -n. */
+export function advisingThrough(member: string | undefined): Disposable {
+  const own = route;
+  if (member !== undefined && own.node.includes('-n')) route = { ...own, node: [...own.otherNode, '-n', member] };
+  return { [Symbol.dispose]: () => setAdviceRoute(own) };
+}
+
 /** Joins texts with line ends, and omits those that are absent. */
 export const lines = (...texts: readonly (string | false | undefined)[]): string =>
   texts.filter((text) => text !== undefined && text !== false).join('\n');

@@ -1,7 +1,8 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import { Unavailable } from '../../src/errors.js';
 import { takeHealth } from '../../src/health/take-health.js';
+import { commandToType, setAdviceRoute } from '../../src/text/advice.js';
 import { clusterOf, downRow, type Facts, findingLines, nodeOf, row, three, usualLimits } from '../checks/clusters.js';
 
 const [mq1, mq2, mq3] = three;
@@ -28,6 +29,20 @@ it.each([false, true])('advises no join if the others cannot be asked; --api-onl
   const { findings } = await takeHealth(cluster({ silent }), { ...options, apiOnly });
   expect(findings.map(({ node }) => node)).toEqual([mq2, mq3]);
   for (const { advice } of findings) expect(advice).toMatch(/^Either this node has not joined yet(?!.*add-node)/s);
+});
+
+it('advises commands for the cluster through a member, not through the node of -n that runs apart', async () => {
+  setAdviceRoute({ cluster: [], login: [], node: ['-n', mq1], otherNode: [] });
+  onTestFinished(() => setAdviceRoute());
+  const nodes = [nodeOf(mq1, [mq1]), nodeOf(mq2, [mq2, mq3], { view: [row(mq2), downRow(mq3)] })];
+  const cluster = {
+    ...clusterOf(nodes.slice(0, 1), [mq1]),
+    listedNames: [mq1, mq2],
+    named: async () => nodes.slice(1),
+  };
+  const { findings } = await takeHealth(cluster, options);
+  expect(findings.map(({ advice }) => advice).join('\n')).toContain(`rabbitctl -n ${mq2} remove-node ${mq3}`);
+  expect(commandToType('health')).toBe(`rabbitctl -n ${mq1} health`);
 });
 
 it('asks the other configured nodes if -n names a node that is empty or forms a cluster of its own', async () => {
