@@ -53,6 +53,8 @@ export interface CommandSpec {
   readonly inEveryTool: boolean;
   /** The command targets `this.node`, with no failover. */
   readonly target?: 'node';
+  /** Any member can be the target. If the user names no node, it is one that is well, except under a node tool's name. */
+  readonly failsOver?: true;
   /** If the user names no node, `run` chooses a member, except under a node tool's name. `unless` names an option. */
   readonly choosesNode?: { readonly unless: string };
   /** `run` waits for the target, so it starts even if a silent node is known only by its URL. */
@@ -94,6 +96,8 @@ export interface CommandSpec {
   readonly returnsRows: boolean;
   /** The columns of `--output wide` if the user names none, separated by spaces. HTTP must have them in every version. */
   readonly wideColumns?: string;
+  /** Replaces default columns that need the node tool, on a terminal and with a -p that `narrows`. */
+  readonly httpColumns?: string;
   /** Uses the pager on a terminal. */
   readonly paged: boolean;
   readonly formatter?: 'table' | 'pretty_table' | 'string' | 'encrypted_conf_value';

@@ -6,7 +6,7 @@ import { emptyConfig, readConfig } from '../config/config-file.js';
 import { type Environment, environmentLayer, readVariable, type SettingsFlags } from '../config/flags-and-env.js';
 import { findLocalBroker } from '../config/local-broker.js';
 import { resolveSettings, type Settings } from '../config/settings.js';
-import { UsageError } from '../errors.js';
+import { type ReportGap, UsageError } from '../errors.js';
 import type { AdviceRoute } from '../text/advice.js';
 import type { CommandClass } from './command.js';
 import type { Trial } from './context.js';
@@ -18,6 +18,7 @@ import type { CliProcess } from './process.js';
 import { invokedTool } from './program.js';
 import { createRetry } from './retry.js';
 import type { Terminal } from './terminal.js';
+import { watchRules } from './watch-rules.js';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
 export async function connect(
@@ -26,6 +27,7 @@ export async function connect(
   input: ParsedInput,
   proc: CliProcess,
   terminal: Terminal,
+  reportGap: ReportGap,
   withoutSettings = false,
 ): Promise<{ readonly settings: Settings; readonly cluster: Cluster }> {
   const flags: Omit<SettingsFlags, 'nodes'> = withoutSettings ? {} : input.flags;
@@ -54,6 +56,8 @@ export async function connect(
     env: proc.env,
     signal: command.stopsGracefully && !onlyReads({ command, input }) ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line: string) => terminal.note(line),
+    reportGap: onlyReads({ command, input }) ? reportGap : undefined,
+    watch: watchRules(command, input, settings, terminal.interactive, reportGap),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),
     ...(input.flags.debug ? { debug: (line: string) => terminal.note(line) } : {}),
@@ -88,6 +92,7 @@ export async function connectOtherCluster(
   input: ParsedInput,
   proc: CliProcess,
   terminal: Terminal,
+  reportGap: ReportGap,
   selection: { readonly cluster: string | undefined; readonly node: string | undefined },
 ): Promise<Cluster> {
   const login = {
@@ -99,7 +104,7 @@ export async function connectOtherCluster(
     key: undefined,
   };
   const flags = { ...input.flags, url: undefined, ssh: undefined, ...login, ...selection };
-  return (await connect(command, name, { ...input, flags }, proc, terminal)).cluster;
+  return (await connect(command, name, { ...input, flags }, proc, terminal, reportGap)).cluster;
 }
 
 /** Opens an entry that is not saved yet, without the options and variables that a later command might lack. */
@@ -170,9 +175,10 @@ export function leavesNodeOpen({ nodeGiven, nodes }: Settings): boolean {
 export function adviceRoute(flags: GlobalFlags, settings: Settings): AdviceRoute {
   const address = flags.url === undefined ? undefined : splitUrl(flags.url, (why) => new UsageError(why));
   const username = flags.username ?? address?.username;
-  const user = settings.nodes[0].api.username;
+  const { username: user, password, token } = settings.nodes[0].api;
   return {
     namesRootVhost: settings.hasDefaultVhosts,
+    secretVariable: /^environment (\w+)$/.exec((token.value === undefined ? password : token).origin)?.[1],
     userFrom: user.value === undefined ? undefined : user.origin,
     cluster: [
       ...toArgv({ '--config': flags.config, '-C': flags.cluster, '--ca': flags.ca }),

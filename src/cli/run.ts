@@ -7,7 +7,7 @@ import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';
 import type { Banner, CommandInstance } from './command.js';
-import { takesSecret, usesPattern } from './command-syntax.js';
+import { narrowsVhost, takesSecret, usesPattern } from './command-syntax.js';
 import { createContext, type SharedState } from './create-context.js';
 import { acceptingRefusals } from './existence.js';
 import { isErrorAfterBanner } from './failure.js';
@@ -19,6 +19,7 @@ import type { Invocation } from './invocation.js';
 import { onManyNodes, selectNodes } from './many-nodes.js';
 import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from './node-tool.js';
 import { throwIfNodeDown } from './node-tool-failover.js';
+import { invokedTool } from './program.js';
 import { withOldVersionHint } from './unsupported-version.js';
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
@@ -32,8 +33,6 @@ export class Run {
   #rowsPrinted = false;
   /** Also true for rows that are not streamed, or that --filter removes. */
   #hasRows = false;
-  /** The refusal that ends the command after the part of the answer that the user may see. */
-  #gap: CliError | undefined;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -68,14 +67,13 @@ export class Run {
   }
 
   async #work(): Promise<number> {
-    const { command, input, cluster, terminal } = this.#invocation;
+    const { command, input, cluster, terminal, gaps } = this.#invocation;
     if (input.defaultVhost !== undefined && !this.#instance(undefined).banner) this.#noteDefaultVhost(undefined);
     const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
     if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
-    if (onManyNodes(command, input.flags)) return await this.#onManyNodes();
-    const run = () => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
+    if (onManyNodes(command, input.flags)) return await gaps.failAfter(() => this.#onManyNodes());
+    const run = () => gaps.failAfter(() => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget()));
     const code = await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
-    if (this.#gap !== undefined) throw this.#gap;
     if (input.flags['dry-run']) terminal.note('--dry-run: nothing was changed.');
     if (code === 0 && !this.#hasRows && !terminal.hidesNotes && listsOneVhost(this.#invocation)) {
       const { warnIfVhostMissing } = await import('./missing-vhost.js');
@@ -99,7 +97,8 @@ export class Run {
       if (command.awaitsTarget && error instanceof Unavailable) return cluster.nodes[0];
       throw error;
     };
-    const node = command.target === 'node' ? await cluster.target().catch(unnamed) : undefined;
+    const target = () => (command.failsOver ? this.#wellMember() : cluster.target());
+    const node = command.target === 'node' ? await target().catch(unnamed) : undefined;
     const instance = this.#instance(node);
     // With timeout 0, rabbitmqctl fails on its first request, before the banner.
     if (input.flags.timeout === 0) throw new TimedOut(`operation ${name} timed out. Timeout value used: 0`);
@@ -115,7 +114,7 @@ export class Run {
           ),
         );
       if (isErrorAfterBanner(error)) await this.#banner(instance);
-      throw command.tool === undefined ? error : addApiOnlyHint(error);
+      throw command.tool === undefined ? error : addApiOnlyHint(error, narrowsVhost(command, input.flags));
     }
   }
 
@@ -181,11 +180,7 @@ export class Run {
     const mayComeEarly = proc.stdout.isTTY === true && !takesSecret(command);
     const bannerTimer = mayComeEarly ? setTimeout(show, 400) : undefined;
     try {
-      const result = await resultOf(instance, this.#invocation).catch((error: unknown) => {
-        if (!(error instanceof CliError) || !('partial' in error)) throw error;
-        this.#gap = error;
-        return error.partial as Result;
-      });
+      const result = await resultOf(instance, this.#invocation);
       this.#hasRows = result.kind === 'rows' && Array.isArray(result.rows) && result.rows.length > 0;
       const tracked = notifyOnRows(result, () => {
         this.#hasRows = true;
@@ -257,6 +252,7 @@ export class Run {
     const { command, input, settings } = this.#invocation;
     // --all-vhosts has a fallback of its own: the same arguments would list only one virtual host.
     if (this.#rowsPrinted || listsAllVhosts(this.#invocation) || usesPattern(command, input.flags)) return undefined;
+    if (narrowsVhost(command, input.flags)) return undefined;
     return fallbackReason(error, command, settings.apiOnly.value);
   }
 
@@ -265,11 +261,12 @@ export class Run {
    * that answered over HTTP.
    */
   async #fallBackToNodeTool(node: Node | undefined, reason: string, httpError: unknown): Promise<number> {
-    const { command, cluster, settings, plan, terminal } = this.#invocation;
+    const { command, cluster, settings, plan, terminal, gaps } = this.#invocation;
     rejectListOptions(this.#listOptions, reason);
     await this.#refuseLentRights(httpError);
+    gaps.forgetHidden();
     terminal.note(toolNotice(command.tool, reason));
-    const first = node ?? (await cluster.answering());
+    const first = node ?? (await (httpError instanceof NotOverHttp ? this.#wellMember() : cluster.answering()));
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others])];
     const failures: NodeToolFailure[] = [];
@@ -306,6 +303,12 @@ export class Run {
     await (await import('../cluster/lent-rights.js')).refuseLentRights(cluster, change, httpError);
   }
 
+  /** Under a node tool's name, no further request may change who answers. */
+  #wellMember(): Promise<Node> {
+    const { cluster } = this.#invocation;
+    return (invokedTool() === undefined ? cluster.chooseMember?.() : undefined) ?? cluster.answering();
+  }
+
   #instance(node: Node | undefined, toolNode = node): CommandInstance {
     return this.#invocation.instance(createContext(this.#invocation, this.#shared, node, toolNode));
   }
@@ -334,6 +337,7 @@ function allVhostsBanner({ command, input }: Invocation): string | undefined {
 const listsAllVhosts = (invocation: Invocation): boolean => allVhostsBanner(invocation) !== undefined;
 
 function listsOneVhost({ command, input }: Invocation): boolean {
+  if (narrowsVhost(command, input.flags)) return command.returnsRows;
   const flag: AllVhostsFlag | undefined = command.flags['all-vhosts'];
   return flag?.banner !== undefined && input.flags['all-vhosts'] !== true && input.flags.global !== true;
 }

@@ -1,7 +1,8 @@
-import { listUserConnections } from '../api/connections.js';
+import { inVhost, listUserConnections } from '../api/connections.js';
 import { mapNotFound } from '../api/refusals.js';
+import { checkVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
+import { narrowingVhost, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { closeConnections } from '../cli/support/client-connections.js';
 import { closingLosses } from '../cli/support/closing-losses.js';
@@ -19,22 +20,27 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
   static override hasData = false;
   static override risky = true;
   static override args = { username: text('name of the user'), explanation: text('reason sent to the clients') };
-  static override flags = allowMessageLoss;
+  static override flags = { vhost: narrowingVhost, ...allowMessageLoss };
   static override examples = ["rabbitctl close_all_user_connections alice 'the queue moved'"];
 
   override banner(): Banner {
-    return `Closing connections of user ${this.args.username}, reason: ${this.args.explanation}...`;
+    const where = this.flags.vhost === undefined ? '' : ` in vhost ${this.flags.vhost}`;
+    return `Closing connections of user ${this.args.username}${where}, reason: ${this.args.explanation}...`;
   }
 
   override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
-    return closingLosses(this.context, ({ user }) => user === this.args.username, httpError);
+    const [{ username }, { vhost }] = [this.args, this.flags];
+    return closingLosses(this.context, (one) => one.user === username && one.vhost === (vhost ?? one.vhost), httpError);
   }
 
   async run(): Promise<Result> {
     const { signal, version } = this.context;
     const { username, explanation } = this.args;
+    const { vhost } = this.flags;
+    if (vhost !== undefined) await checkVhost(this.cluster.api, vhost);
     await closeConnections(this.cluster, {
-      list: () => mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError),
+      list: async () =>
+        (await mapNotFound(listUserConnections(this.cluster.api, username), unsupportedError)).filter(inVhost(vhost)),
       rabbitmq: (await version()).rabbitmq,
       explanation,
       signal,

@@ -8,7 +8,7 @@ import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { warnIfItemsFiltered } from '../cluster/visibility.js';
+import { ownItems } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
 
@@ -19,6 +19,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override summary = 'Lists the consumers of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
+  static override httpColumns = 'queue_name consumer_tag ack_required prefetch_count active';
   static override ownColumns = Object.keys(ownConsumerColumns);
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(allColumns), defaultConsumerColumns) };
@@ -37,15 +38,15 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, settings, args, flags, note } = this.context;
+    const { cluster, settings, args, flags } = this.context;
     rejectGroupingFormatter('consumers', flags.formatter, settings);
     // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
     const names = Object.keys(allColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, allColumns, names, async (fields) => {
       const { api } = cluster;
-      const listed = await warnIfItemsFiltered(
-        api,
-        note,
+      const listed = await ownItems(
+        this.context,
+        'consumers',
         prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, fields)),
       );
       const consumers = names.includes('connection_name') ? await withClientProperties(api, listed) : listed;

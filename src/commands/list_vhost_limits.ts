@@ -2,10 +2,10 @@ import { printJson } from '../api/json.js';
 import { listVhostLimits } from '../api/limits.js';
 import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { flag, vhost } from '../cli/flags/input.js';
+import { flag, overriddenBy, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { okValue } from '../cli/support/ok-value.js';
-import { requireWhole, unlistedVhostsGap } from '../cluster/visibility.js';
+import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
@@ -14,7 +14,11 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly formatter = 'table';
-  static override flags = { vhost, global: flag('all virtual hosts that have limits'), ...allVhosts('vhost limits') };
+  static override flags = {
+    vhost: overriddenBy('global', vhost),
+    global: flag('all virtual hosts that have limits'),
+    ...allVhosts('vhost limits'),
+  };
   static override examples = ['rabbitctl list_vhost_limits'];
 
   override banner(): Banner {
@@ -32,6 +36,7 @@ export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits>
     if (!flags.global && only !== undefined) return okValue({ cluster, outputFormat }, printJson(only.value));
     const rows = limited.map(({ vhost = '', value = {} }) => [vhost, printJson(value)]);
     const gap = flags.global ? await unlistedVhostsGap(cluster.api) : undefined;
-    return requireWhole({ kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false }, rows.length, gap);
+    reportHidden(this.context, rows.length, gap);
+    return { kind: 'rows', columns: ['vhost', 'limits'], rows, streamed: false };
   }
 }

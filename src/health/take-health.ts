@@ -4,10 +4,12 @@ import { systemClock } from '../async/clock.js';
 import { checkChannelLimits } from '../checks/applications/channel-limit.js';
 import { hiddenVhosts } from '../checks/facts/missing-data.js';
 import { eachNode } from '../checks/facts/node-queries.js';
+import { membersUnlessSlow } from '../checks/facts/silent-nodes.js';
 import {
   answering,
   askedDirectly,
   askNodesVia,
+  inScope,
   membersOf,
   type NodeAnswers,
   notAsked,
@@ -38,6 +40,8 @@ import type { GivenUp } from '../cluster/runs/given-up.js';
 import { thresholdNames } from '../config/health-thresholds.js';
 import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { unlessLocalFailure } from '../system/local-failure.js';
+import { advisingThrough } from '../text/advice.js';
+import { accessFindings } from './access.js';
 import { factsForCauses, withCauses } from './causes.js';
 import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
 import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.js';
@@ -76,6 +80,7 @@ export interface HealthOptions {
   readonly limits: Thresholds;
   readonly skip: readonly string[];
   readonly apiOnly: boolean;
+  readonly vhosts?: Snapshot['vhosts'];
   readonly queues?: NamedQueues | undefined;
   /** Asks the machines why a node is down or apart, and what fills a disk. That can take longer than a monitoring system waits. */
   readonly diagnoses?: boolean;
@@ -89,7 +94,13 @@ export interface HealthOptions {
  */
 export async function takeHealth(cluster: Cluster, options: HealthOptions): Promise<HealthReport> {
   const entry = addressOfCluster(cluster);
-  return checkNodes(cluster, await everyNode(cluster), entry, options);
+  const known = await everyNode(cluster);
+  const report = await checkNodes(cluster, known ?? cluster.nodes, entry, options);
+  // A busy cluster lists its members late, and the config file may lack some.
+  const names = report.nodes.map(({ name }) => name);
+  return known || names.length <= cluster.nodes.length
+    ? report
+    : checkNodes(cluster, await cluster.named(names), entry, options);
 }
 
 /** Like `takeHealth`, for a caller that knows the nodes and the result of `addressOfCluster`. */
@@ -104,10 +115,10 @@ async function judgeNodes(
   options: HealthOptions,
   onMachines?: GivenUp,
 ): Promise<HealthReport> {
-  const { limits, apiOnly, queues, diagnoses = false } = options;
+  const { limits, apiOnly, vhosts, queues, diagnoses = false } = options;
   const skip = skippedChecks(options);
   const named: typeof groups = queues ? [[['queues', 'consumers'], (all) => checkNamedQueues(all, queues)]] : [];
-  const all = [...known, ...(await overlookedNodes(cluster, known, apiOnly))];
+  const all = [...known, ...(await overlookedNodes(cluster, known))];
   const asked = await askNodesVia(all, entry, async (answers) =>
     apiOnly ? answers : withToolViews(answers, !diagnoses),
   );
@@ -116,6 +127,8 @@ async function judgeNodes(
   const nodes = await withToolFigures(membersFirst(asked.filter(({ name }) => !givenUp.includes(name))), apiOnly, skip);
   throwIfNoneCanBeAsked(nodes);
   const [first] = answering(nodes);
+  // A command for the cluster must not go to a node that runs apart from it.
+  using _route = advisingThrough(known.some(({ name }) => name === first?.name) ? undefined : first?.name);
   let hidden: Promise<readonly string[]> | undefined;
   const snapshot: Snapshot = {
     cluster,
@@ -125,7 +138,11 @@ async function judgeNodes(
     hasNotes: diagnoses,
     sleep: systemClock.sleep,
     onQueue: options.onQueue,
-    hiddenVhosts: () => (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api)),
+    vhosts,
+    hiddenVhosts: () =>
+      (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api).then((all) =>
+        all.filter((vhost) => inScope({ vhosts })({ vhost })),
+      )),
   };
   const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
   const stored = findRuns(nodes);
@@ -156,7 +173,10 @@ async function judgeNodes(
   const unseen = unseenCluster(nodes).notChecked;
   const outcome = {
     notes: diagnoses ? notes : [],
-    found: withGivenUp(advised, { record, repair, facts, asked }),
+    found: [
+      ...(await accessFindings(snapshot, notChecked, skip)),
+      ...withGivenUp(advised, { record, repair, facts, asked }),
+    ],
     notChecked: [...unseen, ...notChecked.filter(({ check }) => !unseen.some((one) => one.check === check))],
   };
   return healthReport({
@@ -186,12 +206,12 @@ export function skippedChecks({ skip, limits, queues, diagnoses }: HealthOptions
   ];
 }
 
-/** Returns the nodes of the config file plus, if any node answers, the members. */
-async function everyNode(cluster: Cluster): Promise<readonly Node[]> {
+/** Returns the nodes of the config file plus, if any node answers, the members. Undefined if their list is slow. */
+async function everyNode(cluster: Cluster): Promise<readonly Node[] | undefined> {
   const named = () => cluster.nodes.filter(({ name }) => name.includes('@'));
   try {
-    const members = await cluster.members();
-    return [...new Map([...members, ...named()].map((node) => [node.name, node])).values()];
+    const members = await membersUnlessSlow(cluster);
+    return members && [...new Map([...members, ...named()].map((node) => [node.name, node])).values()];
   } catch (error) {
     // Refused logins, timeouts and nodes that the node tool finds down are reported per node later.
     const nodeErrors = [Unavailable, NotPermitted, TimedOut, CheckFailed];
