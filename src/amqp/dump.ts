@@ -58,7 +58,7 @@ export class Dump {
   #deliveryLimit: DeliveryLimit | undefined;
   /** Messages that the next counted return takes past the delivery limit. */
   #atLimit = 0;
-  /** What stays in a queue that the dump was meant to empty. */
+  /** What the queue did not deliver to a dump that was meant to have all. */
   #rest: string | undefined;
 
   constructor(request: DumpRequest, context: DumpContext) {
@@ -113,11 +113,12 @@ export class Dump {
     } finally {
       await file?.close({ keepsEmpty: isComplete });
     }
-    if (this.#rest !== undefined)
+    // An operator who saves a queue may delete it next. A dump that reaches --limit is a sample, and lacks nothing.
+    if (this.#rest !== undefined && this.written !== this.#request.limit)
       throw withProgress(
         new CheckFailed(this.#rest),
         signal,
-        `${path} has all ${counted(this.written, 'ready message')}: keep it. Dump the queue again when the others are ready.`,
+        `${path ?? 'The output'} has ${counted(this.written, 'ready message')}${this.removed > 0 ? ': keep it' : ''}. Dump the queue again when the others are ready.`,
         { written: this.written, removed: this.removed },
       );
   }
@@ -164,7 +165,7 @@ export class Dump {
 
   async #chunks(session: AmqpSession, reader: QueueReader, definition: Queue, guard: MemoryGuard) {
     const { vhost, queue, offset: from, limit = Number.POSITIVE_INFINITY } = this.#request;
-    const { cluster, signal, note } = this.#context;
+    const { cluster, signal } = this.#context;
     if (this.#type === 'stream') return readStream(session, queue, { from, limit, signal });
     // This comes first, so that a message that becomes due meanwhile is counted as ready.
     const withheld = await this.#describeWithheld();
@@ -173,13 +174,8 @@ export class Dump {
       throw new CheckFailed(`quorum queue "${queue}" delivers only to its single active consumer`, {
         hint: 'Stop its consumers first.',
       });
-    if (consumers > 0)
-      note(
-        `Warning: queue "${queue}" has ${counted(consumers, 'consumer')}. The dump lacks the messages that they take or hold.`,
-      );
-    // An operator who empties a queue into a file may delete it next, so that dump must not succeed while messages stay.
-    if (consumers === 0 && this.#request.removes && ready < limit) this.#rest = withheld;
-    else if (withheld !== undefined) note(`Warning: ${withheld}.`);
+    const taken = `queue "${queue}" has ${counted(consumers, 'consumer')}, and the dump lacks the messages that they take or hold`;
+    this.#rest = consumers > 0 ? taken : withheld;
     // An auto-delete queue vanishes when its last consumer leaves, and a second single consumer gets nothing.
     const polls = this.#type !== 'quorum' && (definition.auto_delete === true || hasSingleConsumer(definition));
     const count = Math.min(ready, limit);

@@ -214,7 +214,7 @@ export async function synchroniseQueue(api: ManagementApi, vhost: string, name: 
 export const isStatisticsColumn = (column: string): boolean =>
   !definitionColumns.has(column) && !totalsColumns.has(column);
 
-function cheapestQuery(columns: readonly string[] | undefined): RequestOptions['query'] {
+export function cheapestQuery(columns: readonly string[] | undefined): RequestOptions['query'] {
   if (columns === undefined || columns.length === 0) return {};
   if (columns.every((column) => definitionColumns.has(column))) return { disable_stats: true };
   const inTotals = (column: string) => definitionColumns.has(column) || totalsColumns.has(column);
@@ -225,7 +225,7 @@ function cheapestQuery(columns: readonly string[] | undefined): RequestOptions['
 const totalsColumns: ReadonlySet<string> = new Set(['messages', 'messages_ready', 'messages_unacknowledged', 'state']);
 
 /** Columns that need no statistics. Placement (`node`, `leader`, …) is not reported for every queue type. */
-const definitionColumns: ReadonlySet<string> = new Set([
+export const definitionColumns: ReadonlySet<string> = new Set([
   'name',
   'vhost',
   'type',

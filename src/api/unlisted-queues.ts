@@ -42,7 +42,7 @@ export async function findUnlisted<Listed extends Named>(
 }
 
 /** Every queue has a binding from the default exchange. */
-const existingQueues = (api: ManagementApi, vhost: string | undefined) =>
+export const existingQueues = (api: ManagementApi, vhost: string | undefined) =>
   collectItems(
     mapBatches(bindingItems(api, vhost, ['source', 'destination']), (bindings) =>
       bindings.flatMap(({ source, vhost = '', destination: name = '' }) => (source === '' ? [{ vhost, name }] : [])),

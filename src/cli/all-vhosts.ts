@@ -52,11 +52,11 @@ async function overHttp({ context }: CommandInstance, invocation: Invocation): P
   };
   if (hasGlobal(invocation)) return joined([['', await list({ global: true })]]);
   const { api } = cluster;
-  const { names } = await visibleVhosts(api);
+  const [names, unlisted] = await Promise.all([visibleVhosts(api), unlistedVhostsGap(api)]);
   const { answers, closed, tagNeeded } = await askEachVhost(names, { parallel: 8, note }, (vhost) => list({ vhost }));
   for (const line of notes) context.note(line);
   const found = answers.filter(([, { rows }]) => rows.length > 0).length;
-  const gap = (await unlistedVhostsGap(api)) ?? (await closedVhostsGap(api, closed)) ?? tagNeeded;
+  const gap = unlisted ?? (await closedVhostsGap(api, closed)) ?? tagNeeded;
   reportHidden(context, found, gap);
   return joined(answers);
 }
@@ -96,7 +96,7 @@ async function byTool(instance: CommandInstance, invocation: Invocation, node: N
 }
 
 /** Throws CheckFailed if the node tool fails, and the errors of `throwIfNodeDown`. */
-export async function vhostsByTool(instance: CommandInstance, node: Node): Promise<readonly string[]> {
+async function vhostsByTool(instance: CommandInstance, node: Node): Promise<readonly string[]> {
   const { rows } = await askTool(instance, 'erlang', { node, command: 'list_vhosts', forward: ['name'] });
   return rows.map(([name = '']) => tableCell(name));
 }

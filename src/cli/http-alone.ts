@@ -38,6 +38,6 @@ export async function answerOverHttpAlone<T>(
 }
 
 /** A user who names nodes expects their tools to work, and gets an error instead of empty columns. */
-const hasOnlyOneUrl = ({ nodes }: Settings): boolean =>
+export const hasOnlyOneUrl = ({ nodes }: Settings): boolean =>
   nodes[0].name.value === undefined ||
   (nodes.length > 1 && nodes.every(({ api }) => api.url.value === nodes[0].api.url.value && !api.tunnel.value));

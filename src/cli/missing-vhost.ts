@@ -1,40 +1,39 @@
 import { stripVTControlCharacters } from 'node:util';
+import type { Node } from '../cluster/cluster.js';
 import { visibleVhosts } from '../cluster/visibility.js';
-import { CliError, Interrupted } from '../errors.js';
+import { CheckFailed, DataError } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
 import { nearest } from '../text/nearest.js';
-import { vhostsByTool } from './all-vhosts.js';
-import type { CommandInstance } from './command.js';
 import type { SharedState } from './create-context.js';
 import type { Invocation } from './invocation.js';
 
 /**
- * Warns if an empty list belongs to a virtual host that does not exist, which rabbitmqctl reports as a success. Asks
- * over the transport of the list, because the other may hang or prompt. A failure of this check is only a warning.
+ * Reports if an empty list belongs to a virtual host that does not exist, which rabbitmqctl calls a success. Asks over
+ * the transport of the list, because the other may hang or prompt. Throws the errors of that transport.
  */
-export async function warnIfVhostMissing(
-  instance: CommandInstance,
-  { input, cluster, terminal }: Invocation,
+export async function reportMissingVhost(
+  { input, cluster, gaps }: Invocation,
   tool: SharedState['toolAnswer'],
 ): Promise<void> {
+  if (tool !== undefined && hasRows(tool.start)) return;
   const vhost = String(input.flags.vhost);
-  // A second call starts another Erlang VM, so this skips "/", which is no typing error.
-  if (tool !== undefined && (vhost === '/' || hasRows(tool.start))) return;
-  const warn = (text: string) => terminal.note(visible(`Warning: ${text}`));
-  try {
-    const { names, onlyFor } = tool
-      ? { names: await vhostsByTool(instance, tool.node) }
-      : await visibleVhosts(cluster.api);
-    if (names.includes(vhost)) return;
-    const doubt = onlyFor === undefined ? '' : `, or user "${onlyFor}" has no access to it`;
-    const meant = nearest(vhost, names);
-    const next = meant === undefined ? `To list them: ${commandToType('list_vhosts')}` : `Did you mean "${meant}"?`;
-    warn(`virtual host "${vhost}" does not exist${doubt}. ${next}`);
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    warn(`could not check virtual host "${vhost}": ${error.message}`);
-  }
+  const names = tool ? await vhostsOnNode(tool.node) : await visibleVhosts(cluster.api);
+  if (names.includes(vhost)) return;
+  const meant = nearest(vhost, names);
+  const hint = meant === undefined ? `To list them: ${commandToType('list_vhosts')}` : `Did you mean "${meant}"?`;
+  gaps.report(new DataError(`Virtual host '${vhost}' does not exist`, { hint: visible(hint) }));
+}
+
+/** `eval` usually needs no second Erlang VM. */
+async function vhostsOnNode(node: Node): Promise<readonly string[]> {
+  const expression = 'io:put_chars([["vhost ", base64:encode(N), "\\n"] || N <- rabbit_vhost:list_names()]).';
+  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], { quiet: true });
+  if (code !== 0)
+    throw new CheckFailed(`the list is empty, but ${node.name} did not say whether the virtual host exists`, {
+      hint: stderr.trim(),
+    });
+  return [...stdout.matchAll(/^vhost (\S*)$/gm)].map(([, name = '']) => Buffer.from(name, 'base64').toString());
 }
 
 /** After the banner, every formatter prints an empty list as nothing, or as brackets. */

@@ -72,13 +72,16 @@ export class Run {
     const showsDryRun = command.showsDryRun || usesPattern(command, input.flags);
     if (input.flags['dry-run'] && !showsDryRun) return await this.#dryRun();
     if (onManyNodes(command, input.flags)) return await gaps.failAfter(() => this.#onManyNodes());
-    const run = () => gaps.failAfter(() => (command.mayEndLogin ? this.#watchingLogin() : this.#onTarget()));
+    const run = () => gaps.failAfter(() => this.#attempt());
     const code = await acceptingRefusals(this.#invocation, () => cluster.retry?.command(run) ?? run());
     if (input.flags['dry-run']) terminal.note('--dry-run: nothing was changed.');
-    if (code === 0 && !this.#hasRows && !terminal.hidesNotes && listsOneVhost(this.#invocation)) {
-      const { warnIfVhostMissing } = await import('./missing-vhost.js');
-      await warnIfVhostMissing(this.#instance(undefined), this.#invocation, this.#shared.toolAnswer);
-    }
+    return code;
+  }
+
+  async #attempt(): Promise<number> {
+    const code = await (this.#invocation.command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
+    if (code === 0 && !this.#hasRows && listsOneVhost(this.#invocation) && invokedTool() === undefined)
+      await (await import('./missing-vhost.js')).reportMissingVhost(this.#invocation, this.#shared.toolAnswer);
     return code;
   }
 

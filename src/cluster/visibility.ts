@@ -162,11 +162,9 @@ export async function vhostsOfHiddenShovels(
   return [...hidden];
 }
 
-/** Lists the virtual hosts that HTTP shows. `onlyFor` names the user if others may be hidden from it. */
-export async function visibleVhosts(api: ManagementApi): Promise<{ names: readonly string[]; onlyFor?: string }> {
-  const [vhosts, user] = await Promise.all([listVhosts(api, ['name']), getCurrentUser(api)]);
-  return { names: vhosts.map(({ name = '' }) => name), ...(!canSeeAllObjects(user) && { onlyFor: user.name }) };
-}
+/** Lists the virtual hosts that HTTP shows to the user. */
+export const visibleVhosts = async (api: ManagementApi): Promise<readonly string[]> =>
+  (await listVhosts(api, ['name'])).map(({ name = '' }) => name);
 
 /**
  * Call this before trusting a 404. RabbitMQ also sends it for a wrong path prefix (throws ApiUnavailable). Throws

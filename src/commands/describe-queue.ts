@@ -1,6 +1,8 @@
+import type { Queue } from '../api/queues.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
+import { currentConsumers } from '../cli/support/unseen-consumers.js';
 import { visibleVhosts } from '../cluster/visibility.js';
 import { DataError } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
@@ -11,7 +13,7 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   static override readonly section = 'queues_and_messages';
   static override summary =
     'Shows one queue: replicas, rates, the origin of each setting, bindings, dead letters, consumers and health';
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override guide = 'docs/describe.md';
   static override repeatable = true;
   // Per request: the statistics wait for a frozen node, and what does not arrive is shown as unknown.
@@ -24,11 +26,12 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   ];
 
   async run(): Promise<Result> {
-    const { cluster, settings, args, flags, outputFormat, colour } = this.context;
+    const { cluster, settings, args, flags, outputFormat, colour, reportGap } = this.context;
+    const countConsumers = async (queue: Queue) => (await currentConsumers(this.context, [queue]))?.[0];
     const { describeQueue } = await import('../describe/queue.js');
-    const queue = await describeQueue(cluster, settings, flags.vhost, args.queue);
+    const queue = await describeQueue({ cluster, settings, reportGap, countConsumers }, flags.vhost, args.queue);
     if (queue === undefined) {
-      if (!(await visibleVhosts(cluster.api)).names.includes(flags.vhost)) throw noSuchVhost(flags.vhost)();
+      if (!(await visibleVhosts(cluster.api)).includes(flags.vhost)) throw noSuchVhost(flags.vhost)();
       const list = commandToType('list_queues', [], { vhost: flags.vhost });
       throw new DataError(`There is no queue "${args.queue}" in virtual host "${flags.vhost}"`, {
         hint: `To list its queues: ${list}`,

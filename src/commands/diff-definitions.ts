@@ -24,9 +24,11 @@ import {
   fileSource,
   loadDefinitions,
   type ReadDefinitionsOptions,
+  refuseMisspelt,
   requireDefinitions,
   unknownNameWarnings,
 } from '../definitions/read-definitions.js';
+import { concernsVhost, declares } from '../definitions/vhost-scope.js';
 import { DataError, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { readingFile } from '../system/file-error.js';
@@ -60,10 +62,10 @@ export default class DiffDefinitions extends BaseCommand<typeof DiffDefinitions>
     second: optional(text('like FIRST; defaults to the cluster selected by -C or -n')),
   };
   static override flags = {
-    vhost: rabbitctlOnly(
-      option('compare only the queues, exchanges, bindings, policies and parameters of this virtual host', 'p'),
+    vhost: rabbitctlOnly(option('compare only this virtual host: its settings, objects, permissions and users', 'p')),
+    'with-permissions': rabbitctlOnly(
+      flag('with -p: compare its permissions and topic permissions even if a file has no such list'),
     ),
-    'with-permissions': rabbitctlOnly(flag('with -p: also compare its permissions and topic permissions')),
     'ignore-passwords': rabbitctlOnly(flag('ignore password hashes, which change each time a password is set')),
     ignore: rabbitctlOnly(option(`kinds to ignore, separated by commas: ${Object.keys(kinds).join(', ')}`)),
   };
@@ -136,31 +138,44 @@ async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
     loadDiffSource(args.second, clusters, readOptions),
   ]);
   const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
-  if (vhost !== undefined && !permissionKinds.every((kind) => ignore.has(kind)))
-    checkPermissions(input, [first, second]);
+  const wanted = permissionKinds.filter((kind) => vhost !== undefined && !ignore.has(kind));
+  const undeclared = undeclaredPermissions(input, wanted, [first, second]);
+  const isInScope = vhost === undefined ? () => true : concernsVhost(vhost, first, second);
   const [firstIsFile, secondIsFile] = [args.first, args.second].map((source) => source !== undefined && isFile(source));
   const onlyInCluster = firstIsFile === secondIsFile ? undefined : firstIsFile ? 'added' : 'removed';
   const users = [first, second].flatMap(({ objects }) => [...objects.ofKind('users')].map(({ record }) => record));
   const isOwn = ownObjectsAmong(users);
   const options: CompareOptions = {
     ignorePasswords: flags['ignore-passwords'],
-    ignore,
-    vhost,
-    withPermissions: flags['with-permissions'],
-    skips: ({ object: { kind, record }, change }) =>
-      (change !== 'changed' && isOwn(kind, record)) || (change === onlyInCluster && isMadeAtBoot(kind, record)),
+    ignore: new Set([...ignore, ...undeclared]),
+    skips: (difference) => {
+      const { change, object } = difference;
+      if (!isInScope(difference) || (change !== 'changed' && isOwn(object.kind, object.record))) return true;
+      return change === onlyInCluster && isMadeAtBoot(object.kind, object.record);
+    },
   };
   const differences = await compareUntilAborted(one, other, options, signal);
   return { names: [first.name, second.name] as const, differences, exitCode: differences.length === 0 ? 0 : 1 };
 }
 
-/** Says that the comparison of one virtual host skips permissions. Throws DataError if they are wanted and a side cannot have any. */
-function checkPermissions({ flags, note }: DiffInput, sides: readonly DefinitionsFile[]): void {
+/** Returns those of the `wanted` kinds that a file leaves open. Throws DataError if they are required and a side cannot have any. */
+function undeclaredPermissions(
+  { flags, note }: DiffInput,
+  wanted: readonly ObjectKind[],
+  sides: readonly DefinitionsFile[],
+): readonly ObjectKind[] {
   const single = sides.find(({ content }) => content === 'vhost');
   const lack = single && `${single.name} is the export of one virtual host, which has no permissions`;
-  if (!flags['with-permissions'])
-    note(`Permissions were skipped: ${lack ?? 'add --with-permissions to compare them'}.`);
-  else if (lack) throw new DataError(lack, { hint: 'Omit --with-permissions, or compare the export of the cluster.' });
+  if (flags['with-permissions']) {
+    if (!lack || wanted.length === 0) return [];
+    throw new DataError(lack, { hint: 'Omit --with-permissions, or compare the export of the cluster.' });
+  }
+  const open = wanted.filter((kind) => !sides.every((side) => declares(side, kind)));
+  if (open.includes('permissions'))
+    note(
+      `Permissions were skipped: ${lack ?? 'a file has no such list. To compare them anyway, add --with-permissions'}.`,
+    );
+  return open;
 }
 
 interface DiffClusters {
@@ -193,6 +208,7 @@ async function loadDiffSource(
     };
   if (isFile(source)) {
     const file = await loadDefinitions(await openFile(source), options);
+    refuseMisspelt(file);
     for (const line of unknownNameWarnings(file)) clusters.note(line);
     return { ...requireDefinitions(file), name: source };
   }

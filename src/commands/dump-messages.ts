@@ -11,7 +11,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override readonly section = 'queues_and_messages';
   static override summary = 'Writes the messages of a queue or stream to a file or stdout, one JSON object per line';
   static override description =
-    'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. With --remove, the file is their only copy, and `load-messages` publishes them again. Delayed messages cannot be dumped before they are due: if some stay, --remove exits with 69. `describe-queue` shows how many there are.';
+    'Without --remove, consumers get none of the dumped messages until the command ends. The messages then return marked as redelivered, which before 4.3 counts against the delivery limit of a quorum queue. With --remove, the file is their only copy, and `load-messages` publishes them again. A dump lacks the messages that consumers hold and those that are delayed. It then exits with 69, unless it has reached --limit. `describe-queue` shows how many there are.';
   static override needs: Needs = {
     via: 'cluster',
     tag: 'management',

@@ -3,6 +3,7 @@ import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { invokedTool } from '../cli/program.js';
 import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
 import { confirmUnreadPolicies, policyLosses } from '../cli/support/policy-writes.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
@@ -14,6 +15,7 @@ import {
   type DefinitionsFile,
   describeOtherContent,
   loadDefinitions,
+  refuseMisspelt,
   requireDefinitions,
   unknownNameWarnings,
 } from '../definitions/read-definitions.js';
@@ -42,7 +44,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
     'omit-links': rabbitctlOnly(flag('omit shovels and federation upstreams, as for a test copy of a virtual host')),
-    verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
+    verify: rabbitctlOnly(
+      flag('also fail if the file has no definitions, or if the import has ended the login that checks the result'),
+    ),
     'prune-bindings': rabbitctlOnly(
       flag(
         'after the import, remove each binding that leads to a queue of the file but is not in the file; asks first, and implies --verify',
@@ -104,7 +108,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         signal,
         version: rabbitmq,
         json: outputFormat !== 'text',
-        verify: this.verifies,
+        verify: this.isStrict,
         stale: await pruning?.findStaleBindings(api, placed.objects),
       });
     }
@@ -124,7 +128,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       throwIfUnread(error, syntaxFault);
       throw finished ? await explainFailedImport(reworded(error), finished) : reworded(error);
     }
-    if (finished) await verifyImport(finished, this.verifies, note);
+    if (finished) await verifyImport(finished, { isStrict: this.isStrict, needsProof: this.verifies }, note);
     else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
     if (pruning && objects)
       return (await import('../cli/support/prune-bindings.js')).pruneBindings(this.context, api, objects);
@@ -133,6 +137,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       return value(`Imported the definitions, and verified ${counted(objects.size, 'object')}.`);
     const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(outputFormat === 'erlang' ? `${line}\n` : line);
+  }
+
+  /** The node tool succeeds with whatever the server has made of the file. */
+  private get isStrict(): boolean {
+    return this.verifies || invokedTool() === undefined;
   }
 
   /** An old binding may go only when the one that replaces it is there. */
@@ -175,6 +184,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       warnOfIgnoredVhost();
       return undefined;
     }
+    if (this.isStrict) refuseMisspelt(parsed);
     for (const line of unknownNameWarnings(parsed)) note(line);
     if (!isPlain) requireDefinitions(parsed);
     else if (parsed.content === 'other') note(`Warning: ${describeOtherContent(parsed)}`);

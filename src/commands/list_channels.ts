@@ -12,7 +12,7 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists all channels in the cluster';
   static override readonly tool = 'rabbitmqctl';
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override wideColumns =
     'name user vhost consumer_count prefetch_count messages_unacknowledged messages_unconfirmed confirm';
   static override httpColumns = 'name user vhost consumer_count messages_unacknowledged';

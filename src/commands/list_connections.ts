@@ -14,7 +14,7 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists all AMQP connections in the cluster';
   static override readonly tool = 'rabbitmqctl';
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override wideColumns = 'user vhost peer_host peer_port state protocol ssl channels recv_oct send_oct';
   static override ownColumns = Object.keys(ownConnectionColumns);
   static override readonly formatter = 'table';

@@ -1,14 +1,18 @@
 import { type Consumer, listConnections, queueConsumerItems } from '../api/connections.js';
 import type { ManagementApi } from '../api/management-api.js';
-import { prefetchOrEmpty } from '../api/refusals.js';
-import { type Items, mapBatches } from '../async/items.js';
+import { listQueueRecords } from '../api/queues.js';
+import { emptyIfNotFound, prefetchOrEmpty } from '../api/refusals.js';
+import { collectItems, type Items, mapBatches, prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
+import { invokedTool } from '../cli/program.js';
 import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../cli/support/columns/clients.js';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
+import { currentConsumers } from '../cli/support/unseen-consumers.js';
 import { ownItems } from '../cluster/visibility.js';
+import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
 
@@ -18,7 +22,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override readonly section = 'observability_and_health_checks';
   static override summary = 'Lists the consumers of a virtual host';
   static override readonly tool = 'rabbitmqctl';
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override httpColumns = 'queue_name consumer_tag ack_required prefetch_count active';
   static override ownColumns = Object.keys(ownConsumerColumns);
   static override readonly formatter = 'table';
@@ -47,11 +51,27 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
       const listed = await ownItems(
         this.context,
         'consumers',
-        prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, fields)),
+        prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, [...fields, 'queue.name'])),
       );
-      const consumers = names.includes('connection_name') ? await withClientProperties(api, listed) : listed;
+      const whole = invokedTool() === undefined ? listed : await prefetchFirstBatch(this.#unlessNewOnes(listed));
+      const consumers = names.includes('connection_name') ? await withClientProperties(api, whole) : whole;
       return flags['group-shards'] ? withShardsGrouped(api, flags.vhost, consumers, groupConsumers) : consumers;
     });
+  }
+
+  /** Throws NotOverHttp if a queue without a row has a consumer, which only the node tool can list yet. */
+  async *#unlessNewOnes(listed: Items<Consumer>): Items<Consumer> {
+    const { api } = this.cluster;
+    const [consumers, queues] = await Promise.all([
+      collectItems(listed),
+      emptyIfNotFound(api, listQueueRecords(api, this.flags.vhost, ['type', 'state'])),
+    ]);
+    const consumed = new Set(consumers.map(({ queue }) => queue?.name));
+    // The node tool lists no consumers of streams.
+    const idle = queues.filter(({ name, type, state }) => !consumed.has(name) && type !== 'stream' && state !== 'down');
+    if ((await currentConsumers(this.context, idle))?.some(Boolean))
+      throw new NotOverHttp('HTTP does not list a consumer that has just subscribed');
+    yield consumers;
   }
 }
 

@@ -37,13 +37,13 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
   }
 
   async run(): Promise<Result> {
-    const { cluster, args, note } = this.context;
+    const { cluster, args, note, reportGap } = this.context;
     const names = pickColumns(columns, [...new Set(args.columns)]);
     const [{ listNodeRows }, { nodeTable }] = await Promise.all([
       import('../describe/node-list.js'),
       import('../describe/node-table.js'),
     ]);
-    const { nodes, unknown } = await listNodeRows(cluster, names);
+    const { nodes, unknown } = await listNodeRows(cluster, names, reportGap);
     for (const line of unknown) note(folded(visible(`Warning: cannot show ${line}`)));
     const rows = nodes.map((node) => names.map((name) => node[name] ?? unknownCell));
     const view = nodeTable(names, names.join() === defaults.join());

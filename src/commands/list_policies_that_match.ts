@@ -1,13 +1,14 @@
 import type { ManagementApi } from '../api/management-api.js';
 import { listPolicies } from '../api/policies.js';
 import { getQueue, type Queue } from '../api/queues.js';
+import { noSuchVhost } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, option, text, vhost } from '../cli/flags/input.js';
+import { invokedTool } from '../cli/program.js';
 import { noSuchQueue } from '../cli/support/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { NotFound, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
-import { visible } from '../format/visible.js';
 import { policiesThatMatch, policyJson, policyTermRows } from '../queues/policies.js';
 
 export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPoliciesThatMatch> {
@@ -42,15 +43,15 @@ export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPolici
     const { rabbitmq, erlang } = await this.version();
     const isJson = outputFormat === 'json' && flags.formatter !== 'json_stream';
     const isQueue = flags['object-type'] !== 'exchange';
+    const all = await unlessNotFound(listPolicies(api, vhost));
+    // The node tool succeeds without the virtual host.
+    if (all === undefined && invokedTool() === undefined) this.context.reportGap(noSuchVhost(vhost)());
     const queue = isQueue ? await findQueue(api, vhost, name) : undefined;
     if (isQueue && queue === undefined) {
       if (!isJson) throw noSuchQueue(name, vhost, rabbitmq);
       return value({ result: 'error', message: 'object (queue, exchange) not found', policies: [] });
     }
     const matched = { name, ...(isQueue && { queueType: queue?.type ?? '' }) };
-    const all = await unlessNotFound(listPolicies(api, vhost));
-    // Like the node tool, this succeeds without the virtual host.
-    if (all === undefined) this.context.note(visible(`Warning: virtual host "${vhost}" does not exist.`));
     const policies = policiesThatMatch(all ?? [], matched, rabbitmq);
     if (isJson) return value({ result: 'ok', policies: policies.map((policy) => policyJson(policy, rabbitmq)) });
     const isTable = ['pretty_table', undefined].includes(flags.formatter);

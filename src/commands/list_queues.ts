@@ -3,9 +3,11 @@ import type { Queue } from '../api/queues.js';
 import { collectItems, mapBatches } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, vhost } from '../cli/flags/input.js';
+import type { ListOptions } from '../cli/flags/list.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
 import { withFailureHint } from '../cli/node-tool.js';
+import { invokedTool } from '../cli/program.js';
 import {
   hasExactArguments,
   httpFields,
@@ -16,6 +18,7 @@ import {
 } from '../cli/support/columns/queues.js';
 import { requireRates } from '../cli/support/columns/rates.js';
 import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
+import { confirmingZeros } from '../cli/support/unseen-consumers.js';
 import type { Cluster } from '../cluster/cluster.js';
 import type { Result } from '../format/result.js';
 import { quorumQueueHintFor } from '../queues/mirroring.js';
@@ -74,9 +77,13 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
       queueColumns[name]?.fields === undefined || (name === 'arguments' && needsTypes && flags.output === undefined);
     handleMissingColumns(names.filter(isMissingOverHttp), { settings, note });
     await requireRates(cluster.api, names);
-    const fields = httpFields(names, flags.online || flags.offline || flags.local);
-    const [queues, matchesLeader, release] = await Promise.all([
-      requireStatistics(cluster.api, fields, queuesWithTotals(cluster.api, flags.vhost, fields)),
+    const asTool = invokedTool() !== undefined;
+    const { filter = [] } = flags as ListOptions;
+    const isDecisive = asTool || filter.some(({ column }) => column === 'consumers');
+    const confirms = isDecisive && names.includes('consumers');
+    const fields = httpFields(confirms ? [...names, 'state'] : names, flags.online || flags.offline || flags.local);
+    const [listed, matchesLeader, release] = await Promise.all([
+      requireStatistics(cluster.api, fields, queuesWithTotals(cluster.api, flags.vhost, fields, asTool)),
       leaderFilter(cluster, flags),
       columns.some((column) => column.versioned === true) ? this.version() : undefined,
     ]);
@@ -86,6 +93,7 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
         (name) => queueColumns[name]?.since !== undefined && !hasFeature(rabbitmq, queueColumns[name].since),
       ),
     );
+    const queues = confirms ? confirmingZeros(this.context, listed) : listed;
     const row = (queue: Queue) => columns.map((column) => column.term(queue, rabbitmq));
     if (flags['group-shards']) {
       const selected = mapBatches(queues, (batch) => batch.filter(matchesLeader));

@@ -12,7 +12,7 @@ export default class ListStreamConsumers extends ListCommand<typeof ListStreamCo
   static override readonly section = 'plugin';
   static override summary = 'Lists stream protocol consumers';
   static override readonly tool = 'rabbitmqctl';
-  static override needs: Needs = { via: 'http', tag: 'management', plugin: 'rabbitmq_stream' };
+  static override needs: Needs = { via: 'http', tag: 'monitoring', plugin: 'rabbitmq_stream' };
   static override readonly formatter = 'pretty_table';
   static override args = { columns: columnsOf(allColumns, allColumns.slice(2)) };
   static override flags = { vhost, verbose, ...allVhosts('stream consumers') };

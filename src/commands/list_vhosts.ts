@@ -33,7 +33,7 @@ export default class ListVhosts extends ListCommand<typeof ListVhosts> {
   static override readonly section = 'access_control';
   static override summary = 'Lists virtual hosts';
   static override readonly tool = 'rabbitmqctl';
-  static override needs: Needs = { via: 'http', tag: 'management' };
+  static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override wideColumns = 'name description tags tracing cluster_state';
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(columns), ['name']) };

@@ -6,7 +6,7 @@ import { visible } from '../format/visible.js';
 import { hideInJson } from '../text/hide-secrets.js';
 import { remembered } from '../text/remembered.js';
 import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
-import { kindSpecs, permissionKinds, vhostKinds } from './document.js';
+import { kindSpecs } from './document.js';
 import { LazyList } from './lazy-list.js';
 import { haveSamePassword } from './password-hash.js';
 
@@ -29,10 +29,6 @@ export interface CompareOptions {
   /** Ignores password hashes, which change each time a password is set. */
   readonly ignorePasswords?: boolean;
   readonly ignore?: ReadonlySet<ObjectKind>;
-  /** Compares only the objects that the export of this virtual host has. */
-  readonly vhost?: string | undefined;
-  /** Also compares the permissions and topic permissions in `vhost`. */
-  readonly withPermissions?: boolean;
   readonly skips?: (difference: Difference) => boolean;
 }
 
@@ -70,7 +66,7 @@ const objectsPerStep = 5000;
 function* comparison(
   first: DefinedObjects,
   second: DefinedObjects,
-  { ignorePasswords = false, ignore = new Set(), vhost, withPermissions, skips }: CompareOptions,
+  { ignorePasswords = false, ignore = new Set(), skips }: CompareOptions,
 ): Generator<void, LazyList<Difference>> {
   // The objects of the second set are numbered after those of the first.
   const sideOf = (number: number) => (number < first.size ? first : second);
@@ -102,10 +98,9 @@ function* comparison(
     if (difference.fields.length > 0) keep(number, difference);
   };
   const keep = (number: number, difference: Difference) => {
-    if ((vhost === undefined || difference.object.vhost === vhost) && !skips?.(difference)) numbers.push(number);
+    if (!skips?.(difference)) numbers.push(number);
   };
-  const inVhost = withPermissions ? [...permissionKinds, ...vhostKinds] : vhostKinds;
-  const kinds = (vhost === undefined ? objectKinds : inVhost).filter((kind) => !ignore.has(kind));
+  const kinds = objectKinds.filter((kind) => !ignore.has(kind));
   let count = 0;
   for (const index of first.indexes(kinds)) {
     consider(index);

@@ -2,7 +2,7 @@
 
 import type { ManagementApi } from '../api/management-api.js';
 import { isServerError } from '../cluster/fallback.js';
-import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { CheckFailed, CliError, DataError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
 import { andMore } from '../text/first-few.js';
@@ -25,28 +25,30 @@ export interface FinishedImport {
   readonly omitsLinks?: boolean;
 }
 
-/** Compares the cluster with the file after a success. Differences are warnings, or CheckFailed if `required`. */
+/** Compares the cluster with the file after a success. Differences are CheckFailed if it `isStrict`, else warnings. */
 export async function verifyImport(
   run: FinishedImport,
-  required: boolean,
+  { isStrict, needsProof }: { readonly isStrict: boolean; readonly needsProof: boolean },
   note: (line: string) => void,
 ): Promise<void> {
   const current = await fetchAfterImport(run);
   if (current instanceof CliError) {
     const message = `imported, but the result could not be verified: ${current.message}`;
     const { hint, exitCode } = current;
-    if (required) throw new CheckFailed(message, { hint, exitCode, cause: current });
+    // A backup that changes the password of this login has been imported.
+    if (needsProof || (isStrict && !(current instanceof NotPermitted)))
+      throw new CheckFailed(message, { hint, exitCode, cause: current });
     return note(message);
   }
   const problems = findImportMismatches(current, run.objects);
-  if (problems.length === 0) return;
+  if (problems.length === 0) return isStrict ? requireQueueType(current, run) : undefined;
   const { skipped } = findObstacles(current, run.objects, await fetchBroker(run.api, run.version));
   const lines = [
     ...problems.first(20).map(visible),
     ...andMore(problems.length - 20, '', `. To list all: ${dryRunCommand(run)}`),
     ...skipped.first(10).map((obstacle) => obstacleText(obstacle, 'was skipped')),
   ];
-  if (required) {
+  if (isStrict) {
     const isKept = (index: number) =>
       run.objects.indexIn(current, index) !== -1 && mismatchAt(current, run.objects, index);
     if ([...run.objects.indexes(['queues'])].some(isKept))
@@ -55,6 +57,15 @@ export async function verifyImport(
     throw new CheckFailed(`imported, but ${count}`, { hint: lines.join('\n'), details: { problems: [...problems] } });
   }
   for (const line of lines) note(`Warning: ${line}`);
+}
+
+/** An import into one virtual host leaves its default queue type. `classic` is also the type of a file that names none. */
+function requireQueueType(current: DefinedObjects, { objects, vhost }: FinishedImport): void {
+  const wanted = objects.queueTypeIn(undefined);
+  if (vhost === undefined || wanted === 'classic' || current.queueTypeIn(vhost) === wanted) return;
+  throw new CheckFailed(visible(`imported, but "${vhost}" does not have the file's default queue type, ${wanted}`), {
+    hint: `To set it: ${commandToType('update_vhost_metadata', [vhost], { 'default-queue-type': wanted })}`,
+  });
 }
 
 /** Extends the error of an import with the imported objects, the missing ones and the next step. */

@@ -8,8 +8,10 @@ import type { ManagementApi } from '../api/management-api.js';
 import { hasStatisticsDisabled } from '../api/overview.js';
 import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
 import { listQueues, type Queue } from '../api/queues.js';
+import { getCurrentUser } from '../api/users.js';
 import { collectItems } from '../async/items.js';
 import { type ConversionChoices, queueTypeFor } from '../cluster/runs/run-options.js';
+import { canSeeAllObjects } from '../cluster/visibility.js';
 import { visible } from '../format/visible.js';
 import { keysFor, patternMatches } from '../queues/policies.js';
 import { isKeptClassic, lackingFeature, reasonOfLease, reasonToStay } from '../queues/quorum/convert.js';
@@ -84,12 +86,18 @@ async function leasedQueues(
     convertsConsumed ||
     [...both.policies, ...both.operatorPolicies].some(({ definition = {} }) => 'expires' in definition);
   const asksConsumers = hasLease && !(await hasStatisticsDisabled(api));
-  const consumers = asksConsumers ? await collectItems(consumerItems(api, vhost, ['queue'])) : [];
-  const consumed = new Set(consumers.map(({ queue }) => queue?.name));
+  const consumed = new Set(asksConsumers ? await consumedQueues(api, vhost) : []);
   const policyOf = (queue: Queue) => (hasLease ? policyDefinitionOf(queue, both, version) : {});
   return new Map(
     queues.map((queue) => [queue, reasonOfLease(queue, policyOf(queue), consumed.has(queue.name), convertsConsumed)]),
   );
+}
+
+/** Without the tag monitoring, the list of consumers has only the user's own, but the counts of the queues have all. */
+async function consumedQueues(api: ManagementApi, vhost: string): Promise<readonly (string | undefined)[]> {
+  if (canSeeAllObjects(await getCurrentUser(api)))
+    return (await collectItems(consumerItems(api, vhost, ['queue']))).map(({ queue }) => queue?.name);
+  return (await listQueues(api, vhost, ['consumers'])).filter(({ consumers }) => consumers).map(({ name }) => name);
 }
 
 const mirrors = ({ definition = {} }: Policy): boolean => 'ha-mode' in definition;

@@ -38,8 +38,12 @@ export function placeForComparison(
       hint: 'Correct -p, or omit it to compare everything.',
     });
   }
-  const placed = ({ content, objects }: DefinitionsFile) =>
-    content === 'vhost' && vhost !== undefined ? objects.movedTo(vhost) : objects;
+  const placed = ({ content, objects, settings }: DefinitionsFile) => {
+    if (content !== 'vhost' || vhost === undefined) return objects;
+    const moved = objects.movedTo(vhost);
+    if (settings !== undefined) moved.add('vhosts', { ...settings, name: vhost });
+    return moved;
+  };
   return [placed(first), placed(second), vhost];
 }
 

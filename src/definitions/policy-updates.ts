@@ -4,8 +4,8 @@ import { printJson } from '../api/json.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { getPolicy, listPolicies, type Policy, type PolicyKind, policyBody, putPolicy } from '../api/policies.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
-import { getCurrentUser } from '../api/users.js';
 import type { Cluster } from '../cluster/cluster.js';
+import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { CheckFailed, DataError, NotFound } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
@@ -61,7 +61,7 @@ export async function planPolicyUpdates(
   edit: PolicyEdit,
 ): Promise<PolicyPlan> {
   const { api } = cluster;
-  const all = await readPolicies(api, edit, note);
+  const all = await readPolicies(api, edit);
   const selected = all.filter(({ name }) => name === edit.name || edit.pattern?.test(name));
   if (selected.length === 0 && edit.name !== undefined) throw noSuchPolicy(edit.name, edit, all);
   const changed = new Map(
@@ -115,11 +115,11 @@ export async function planPolicyUpdates(
 const shapeOf = ({ definition, priority }: StoredPolicy): string =>
   [priority, ...Object.keys(definition).toSorted()].join();
 
-async function readPolicies(api: ManagementApi, { vhost, kind }: PolicyEdit, note: Note) {
+async function readPolicies(api: ManagementApi, { vhost, kind }: PolicyEdit) {
   if (vhost !== undefined) return (await mapNotFound(listPolicies(api, vhost, kind), noSuchVhost(vhost))).map(stored);
-  const [policies, user] = await Promise.all([listPolicies(api, undefined, kind), getCurrentUser(api)]);
-  if (!user.tags.includes('administrator'))
-    note(`user "${user.name}" sees only the virtual hosts in which it has permissions`);
+  const [policies, gap] = await Promise.all([listPolicies(api, undefined, kind), hiddenVhostsGap(api)]);
+  if (gap !== undefined)
+    throw Object.assign(gap, { hint: `${gap.hint}\nNothing was changed. To update one virtual host, use -p.` });
   return policies.map(stored);
 }
 

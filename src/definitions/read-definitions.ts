@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { exportDefinitions, type ObjectKind, objectKinds } from '../api/definitions.js';
+import { exportDefinitions, type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
 import { parseJson } from '../api/json.js';
 import type { ManagementApi, RequestOptions } from '../api/management-api.js';
 import { asRecord } from '../api/shapes.js';
@@ -22,6 +22,8 @@ export interface DefinitionsFile {
   readonly content: 'cluster' | 'vhost' | 'other' | 'no-object';
   /** The virtual host of all objects, if the file names exactly one and has nothing outside it. */
   readonly vhost?: string | undefined;
+  /** The settings in the export of one virtual host, as the fields of an object in the list `vhosts`. */
+  readonly settings?: Fields | undefined;
   /** The reason, if the file is an error response of the HTTP API. */
   readonly savedError?: string | undefined;
   /** A list that is null or has an item that is no object. It can be compared, but an import fails. */
@@ -86,6 +88,15 @@ export function unknownNameWarnings({ name, content, unknownNames = [] }: Defini
   // Other JSON has nothing but unknown names.
   const shown = unknownNames.filter(({ place, meant }) => content !== 'other' || (place === 'list' && meant));
   return describeUnknownNames(name, shown).map((line) => `Warning: ${line}`);
+}
+
+/** Throws DataError if a list, or a field of an object, is nearly a known one. The server would skip it and succeed. */
+export function refuseMisspelt({ name, unknownNames = [] }: DefinitionsFile): void {
+  const misspelt = unknownNames.filter(({ place, meant }) => meant && (place !== 'field' || isKind(meant)));
+  if (misspelt.length > 0)
+    throw new DataError(describeUnknownNames(name, misspelt).join('\n'), {
+      hint: 'Correct the name, or remove it from the file. Nothing was changed.',
+    });
 }
 
 /** Says what a file holds instead of definitions. */
@@ -182,7 +193,9 @@ class DefinitionsReader {
     const isOfOneVhost = this.#hasUnplacedObject || (format === 'single_virtual_host' && named === undefined);
     if (this.#hasPlacedTopology || !isOfOneVhost) return { ...common, content: 'cluster', vhost: named };
     this.#objects.queueTypes.set(undefined, String(kindSpecs.vhosts.fields(this.#header).default_queue_type));
-    return { ...common, content: 'vhost', vhost: typeof original === 'string' ? original : named };
+    const { metadata, default_queue_type } = this.#header;
+    const settings = (metadata ?? default_queue_type) === undefined ? undefined : { metadata, default_queue_type };
+    return { ...common, content: 'vhost', settings, vhost: typeof original === 'string' ? original : named };
   }
 }
 

@@ -15,7 +15,10 @@ export async function describeConsumers(api: ManagementApi, queue: Queue, gaps: 
   const consumers = filterObjects<Consumer>([queue.consumer_details].flat());
   if (consumers.length === 0)
     return queue.consumers
-      ? gaps.add('consumers', 'the management statistics have the number of consumers, but no details')
+      ? gaps.add(
+          'consumers',
+          'the management statistics have no details of them, as in the first seconds after they subscribe',
+        )
       : [];
   const list = async <Item extends Channel | Connection>(kind: string, columns: string) => {
     const request = () => collectItems(streamItems<Item>(api, path`vhosts/${queue.vhost ?? ''}/${kind}`, { columns }));

@@ -1,18 +1,36 @@
-import { asUnknown, TimedOut } from '../errors.js';
+import { asUnknown, type CliError, NotPermitted, type ReportGap, TimedOut, Unavailable } from '../errors.js';
+import { commandToType } from '../text/advice.js';
+
+interface Gap {
+  readonly subject: string;
+  readonly reason: string;
+}
 
 /** Collects what a screen cannot show, and why. One part that fails must not take the others with it. */
 export class Gaps {
-  readonly all: { readonly subject: string; readonly reason: string }[] = [];
+  readonly all: Gap[] = [];
+  /** What the server does not have. What is hidden or unreachable is reported instead, and fails the command. */
+  readonly unreported: Gap[] = [];
+
+  constructor(private readonly report: ReportGap) {}
 
   add(subject: string, reason: string): undefined {
     this.all.push({ subject, reason });
+    this.unreported.push({ subject, reason });
   }
 
   /** Resolves to undefined if the request fails. Throws only Interrupted. */
   read<T>(subject: string, request: () => Promise<T>): Promise<T | undefined> {
-    return request().catch((error: Error) => {
+    return request().catch((error: CliError) => {
+      asUnknown(error);
       const isLate = error instanceof TimedOut || ('why' in error && error.why === 'timeout');
-      return asUnknown(error) ?? this.add(subject, isLate ? late : error.message);
+      const reason = isLate ? late : error.message;
+      const Kind = error instanceof NotPermitted ? NotPermitted : Unavailable;
+      if (!isLate && !(error instanceof Kind)) return this.add(subject, reason);
+      this.all.push({ subject, reason });
+      const hint = isLate ? `To find the node: ${commandToType('health')}` : error.hint;
+      this.report(new Kind(`cannot show ${subject}: ${reason}`, { hint, cause: error }));
+      return undefined;
     });
   }
 }

@@ -1,11 +1,13 @@
 import { listClientConnections } from '../api/connections.js';
+import { closedVhostsError } from '../api/errors.js';
 import { type ClusterNode, listedVersion, listNodes } from '../api/nodes.js';
 import { getOverview, hasStatisticsDisabled } from '../api/overview.js';
 import { listQueueRecords } from '../api/queues.js';
-import { hiddenVhostsReason, statisticsOff } from '../checks/facts/missing-data.js';
+import { getCurrentUser } from '../api/users.js';
+import { statisticsOff } from '../checks/facts/missing-data.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { hiddenVhosts } from '../cluster/visibility.js';
-import { asUnknown, CheckFailed } from '../errors.js';
+import { asUnknown, CheckFailed, type ReportGap } from '../errors.js';
 import { getAlarms } from '../status/node-check.js';
 import { hasFeature } from '../versions/capabilities.js';
 import { percentUsed } from '../watch/format-numbers.js';
@@ -30,10 +32,10 @@ export interface NodeRow {
 }
 
 /** Lists every member, and reads only what `columns` need. Throws the API errors of the list of members. */
-export async function listNodeRows(cluster: Cluster, columns: readonly string[]) {
+export async function listNodeRows(cluster: Cluster, columns: readonly string[], reportGap: ReportGap) {
   const { api } = cluster;
   const members = await fetchMembers(api, undefined);
-  const gaps = new Gaps();
+  const gaps = new Gaps(reportGap);
   const read = <T>(wanted: RegExp, subject: string, request: () => Promise<T>) =>
     columns.some((column) => wanted.test(column)) ? gaps.read(subject, request) : undefined;
   const areOff = await hasStatisticsDisabled(api).catch(asUnknown);
@@ -55,7 +57,7 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[])
     read(/^leaders/, 'leaders', async () => {
       const list = listQueueRecords(api, undefined, ['type', 'leader', 'node']);
       const [hidden, queues] = await Promise.all([hiddenVhosts(api), list]);
-      if (hidden.length > 0) throw new CheckFailed(hiddenVhostsReason(hidden));
+      if (hidden.length > 0) throw closedVhostsError((await getCurrentUser(api)).name, hidden);
       const replicated = queues.filter(({ type }) => type === 'quorum' || type === 'stream');
       return replicated.map(({ leader, node }) => leader ?? node);
     }),
@@ -88,7 +90,10 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[])
   if (columns.includes('maintenance') && members.some((one) => one.running && one.being_drained === undefined))
     gaps.add('maintenance', 'the server does not report it over HTTP');
   const nodes = await Promise.all(members.map(rowOf));
-  return { nodes: nodes.toSorted((one, other) => (one.name < other.name ? -1 : 1)), unknown: gapLines(gaps.all) };
+  return {
+    nodes: nodes.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    unknown: gapLines(gaps.unreported),
+  };
 }
 
 const statisticsColumns = [

@@ -21,6 +21,7 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
   const state = queue.state ?? 'state unknown';
   const replicaText = ({ node, state }: { node: string; state: string | null }) =>
     /^(online|synchronised)$/.test(state ?? '') ? node : paint(`${node} (${state ?? 'state unknown'})`, 'bad');
+  const onlyCounted = queue.consumer_count === null ? null : [`${amount(queue.consumer_count)}, without details`];
   const losers = policies?.filter(({ applies }) => !applies) ?? [];
   const sections: readonly (readonly [label: string, lines: readonly string[] | null | undefined])[] = [
     [
@@ -38,7 +39,7 @@ export function queueText(queue: QueueDescription, colour: boolean): string {
     ],
     ['Bindings', bindings && (bindings.length === 0 ? ['only the default exchange'] : firstOf(bindings, bindingLines))],
     ['Dead letters', queue.type === 'stream' ? [] : deadLetters && [deadLetterText(deadLetters, paint)]],
-    ['Consumers', consumers && orNone(firstOf(consumers, (some) => consumerLines(some, paint)))],
+    ['Consumers', consumers ? orNone(firstOf(consumers, (some) => consumerLines(some, paint))) : onlyCounted],
     ['Health', health && healthLines(health, queue, paint)],
     ['Unknown', gapLines(queue.unknown).map(visible)],
   ];

@@ -10,7 +10,7 @@ import { checkQueue } from '../checks/queues/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { requireVisibility } from '../cluster/visibility.js';
 import type { Settings } from '../config/settings.js';
-import { CheckFailed, NotFound, NotPermitted } from '../errors.js';
+import { CheckFailed, NotFound, type ReportGap } from '../errors.js';
 import { configuredOptions } from '../health/run-health.js';
 import { skippedChecks } from '../health/take-health.js';
 import { typeOfQueue } from '../queues/quorum/convert.js';
@@ -27,36 +27,46 @@ import { explainSettings } from './queue-settings.js';
 /** The JSON of `describe-queue`. Null means unknown, and `unknown` has the reasons. */
 export type QueueDescription = NonNullable<Awaited<ReturnType<typeof describeQueue>>>;
 
+interface DescribeContext {
+  readonly cluster: Cluster;
+  readonly settings: Settings;
+  readonly reportGap: ReportGap;
+  /** Asks the queue itself. Undefined if no node can be asked. */
+  countConsumers(queue: Queue): Promise<number | undefined>;
+}
+
 /** Reads all about one queue, and lists no others. Undefined if it does not exist. Throws the API errors of its lookup. */
-export async function describeQueue(cluster: Cluster, options: Settings, vhost: string, name: string) {
+export async function describeQueue(context: DescribeContext, vhost: string, name: string) {
+  const { cluster, settings: options } = context;
   const record = await getDefinition(cluster.api, vhost, name).catch(async (error: unknown) => {
     if (!(error instanceof NotFound)) throw error;
     await requireVisibility(cluster.api, vhost);
   });
   if (record === undefined) return undefined;
   const { api } = cluster;
-  const gaps = new Gaps();
+  const gaps = new Gaps(context.reportGap);
   const bindingsPath = path`queues/${vhost}/${name}/bindings`;
   const [{ rabbitmq: version }, overview, policies, bindings, members] = await Promise.all([
     cluster.version(),
     gaps.read('statistics', () => getFullOverview(api)),
     gaps.read('settings, dead letters', () => readVhostPolicies(api, vhost)),
     gaps.read('bindings', async () => expectList<Binding>(api, await api.request('GET', bindingsPath))),
-    gaps.read('health', () =>
-      fetchMembers(api, undefined).catch((error: unknown) => {
-        throw error instanceof NotPermitted ? new CheckFailed('its checks need a user with the tag monitoring') : error;
-      }),
-    ),
+    gaps.read('health', () => fetchMembers(api, undefined)),
   ]);
   // The record of a classic queue still says "running" after its node has crashed.
   const isLost = typeOfQueue(record) === 'classic' && members?.some((one) => one.name === record.node && !one.running);
-  const scanned = await readFigures(
+  const sampled = await readFigures(
     cluster,
     { ...record, vhost, name, ...(isLost && { state: 'down' }) },
     overview,
     gaps,
   );
-  const { queue, hasStatistics } = scanned;
+  const { hasStatistics } = sampled;
+  const detailed = [sampled.queue.consumer_details ?? []].flat().length;
+  // The statistics lack a consumer that has just subscribed.
+  const current = hasStatistics && detailed === 0 ? await context.countConsumers(sampled.queue) : undefined;
+  const queue: Queue = { ...sampled.queue, ...(current !== undefined && { consumers: current }) };
+  const scanned = { queue, hasStatistics };
   const explained = policies && explainSettings(queue, policies, version, gaps);
   const [deadLetters, consumers, health] = await Promise.all([
     explained && gaps.read('dead letters', () => followDeadLetters(api, queue, explained.settings, policies.policies)),
@@ -91,6 +101,7 @@ export async function describeQueue(cluster: Cluster, options: Settings, vhost: 
         .map(({ source = '', routing_key = '', arguments: args = {} }) => ({ source, routing_key, arguments: args })) ??
       null,
     dead_letters: deadLetters ?? null,
+    consumer_count: consumers?.length ?? (hasStatistics ? count('consumers') : null),
     consumers: consumers ?? null,
     health: health ?? null,
     unknown: gaps.all,

@@ -1,5 +1,6 @@
 import { type ManagementApi, path } from '../api/management-api.js';
 import { getEffectiveConfiguration } from '../api/nodes.js';
+import type { Queue } from '../api/queues.js';
 import { asRecord } from '../api/shapes.js';
 import { mapSideBySide } from '../async/side-by-side.js';
 import { asUnknown, CheckFailed, NotFound } from '../errors.js';
@@ -20,9 +21,15 @@ export async function countQueueConsumers(
   queues: readonly Named[],
   node: ToolNode | undefined,
 ): Promise<ConsumerCounts> {
-  const answers = node && queues.length > 0 ? await askQueues(node, queues, question).catch(asUnknown) : undefined;
-  if (answers) return { counts: queues.map((queue) => answers(queue)?.map(Number)[0]), isLagging: false };
+  const counts = node && queues.length > 0 ? await askConsumerCounts(node, queues).catch(asUnknown) : undefined;
+  if (counts) return { counts, isLagging: false };
   return { counts: await mapSideBySide(queues, (queue) => fromStatistics(api, queue)), isLagging: true };
+}
+
+/** Like `countQueueConsumers`, but only from the node. Throws the errors of `askQueues`. */
+export async function askConsumerCounts(node: ToolNode, queues: readonly Queue[]): Promise<ConsumerCounts['counts']> {
+  const answers = await askQueues(node, queues, question);
+  return queues.map((queue) => answers(queue)?.map(Number)[0]);
 }
 
 /** Two intervals of the statistics. Assumes the default interval if the server does not show its own to this user. */

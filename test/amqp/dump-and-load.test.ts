@@ -66,7 +66,7 @@ it('dump-messages acknowledges only what fsync has confirmed, and returns the re
 
 it.each([
   [{ remove: true }, 69],
-  [{}, undefined],
+  [{}, 69],
 ])('dump-messages with %j names the delayed messages that stay', async (flags, exitCode) => {
   fakeSession();
   const counts = { messages: 2503, messages_ready: 2500, messages_unacknowledged: 0, messages_delayed: 3 };
@@ -152,7 +152,7 @@ it('dump-messages ends when other consumers have emptied the queue', async () =>
       return async () => {};
     },
   });
-  expect(await remove()).toMatchObject({ error: undefined, notes: [expect.stringContaining('has 1 consumer')] });
+  expect(await remove()).toMatchObject({ error: { exitCode: 69, message: expect.stringContaining('has 1 consumer') } });
 });
 
 it('does not take the zeros of a quorum queue without a leader for its count', async () => {

@@ -28,7 +28,9 @@ export function longTableRow(programs: Programs, url: string): Row {
 export async function serveQueues(): Promise<{ readonly url: string; close(): void }> {
   const queue = (_: unknown, at: number) => ({ name: `bench-${at}`, vhost: '/', type: 'classic', messages: at % 5000 });
   const body = Buffer.from(JSON.stringify(Array.from({ length: 100_000 }, queue)));
-  const server = createServer((_, response) => response.setHeader('content-type', 'application/json').end(body));
+  const server = createServer(({ url }, response) =>
+    response.setHeader('content-type', 'application/json').end(url?.startsWith('/api/overview') ? '{}' : body),
+  );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => void server.close() };
 }

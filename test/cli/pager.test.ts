@@ -26,10 +26,13 @@ function typed(line: string) {
   return shell.ended;
 }
 
+const serveQueues = (queues: readonly object[]) =>
+  serve(({ url }, response) => json(response, url?.startsWith('/api/overview') ? {} : queues));
+
 test('pages long help and every row of a long list', async () => {
   expect((await typed('TOOL help --all')).stdout).toContain('paged:  add_user');
   const queues = Array.from({ length: 600 }, (_, at) => ({ name: `q${at}`, vhost: '/', type: 'classic', messages: 0 }));
-  const { port } = await serve((_, response) => json(response, queues));
+  const { port } = await serveQueues(queues);
   const { code, stdout } = await typed(`TOOL --url http://127.0.0.1:${port} --api-only list_queues`);
   expect([code, stdout.match(/paged:q\d+/g)?.length]).toEqual([0, 600]);
 });
@@ -40,7 +43,7 @@ test.each([
   ['fails after reading, so that all rows are printed', 'grep -q no-such-row', 0, 20_000],
 ])('a table of many parts: the pager %s', async (_, pager, paged, direct) => {
   const queues = Array.from({ length: 20_000 }, (_, at) => ({ name: `q${at}`, vhost: '/', messages: at }));
-  const { port } = await serve((_, response) => json(response, queues));
+  const { port } = await serveQueues(queues);
   const { code, stdout } = await typed(`PAGER='${pager}' TOOL --url http://127.0.0.1:${port} --api-only list_queues`);
   const count = (pattern: RegExp) => stdout.match(pattern)?.length ?? 0;
   expect([code, count(/paged:q\d+/g), count(/^q\d+/gm)]).toEqual([0, paged, direct]);

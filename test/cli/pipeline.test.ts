@@ -237,11 +237,11 @@ it('reports a response that is not a list as a server error, without a stack tra
 });
 
 it.each([
-  ['exists', [{ name: 'shop' }], /^$/],
-  ['is not listed', [], /^Warning: virtual host "shop" does not exist, or user "ann" has no access to it/],
-  ['cannot be checked', 500, /^Warning: could not check virtual host "shop": .*500/],
-])('an empty list succeeds if its virtual host %s', async (_, vhosts, warning) => {
+  ['exists', [{ name: 'shop' }], 0, /^$/],
+  ['does not exist', [{ name: 'shops' }], 65, /Virtual host 'shop' does not exist.*Did you mean/],
+  ['cannot be checked', 500, 69, /500/],
+])('the exit code of an empty list whose virtual host %s', async (_, vhosts, code, error) => {
   const { url } = await broker({ 'GET whoami': { name: 'ann', tags: ['management'] }, 'GET vhosts': vhosts });
   const ran = await run(['--url', url, '--api-only', 'list_bindings', '-p', 'shop', '-o', 'json']);
-  expect(ran).toEqual({ code: 0, stdout: '[]\n', stderr: expect.stringMatching(warning) });
+  expect(ran).toEqual({ code, stdout: '[]\n', stderr: expect.stringMatching(error) });
 });

@@ -239,26 +239,25 @@ describe('definitions in git', () => {
     );
   });
 
-  it.each(['permissions', 'topic_permissions'])('-p compares %s on request, or says that it does not', async (kind) => {
-    const more = { [kind]: [{ vhost: 'shop', user: 'a' }] };
-    expect(await diff(more, '-p', 'shop')).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('--with-permissions'),
-    });
-    expect(await diff(more, '-p', 'shop', '--with-permissions')).toMatchObject({ code: 1, stderr: '' });
-    expect(await diff(more, '-p', '/', '--with-permissions')).toMatchObject({ code: 0 });
-  });
+  it.each(['permissions', 'topic_permissions'])(
+    '-p compares %s that a file leaves open on request, or says that it does not',
+    async (kind) => {
+      const more = { [kind]: [{ vhost: 'shop', user: 'a' }] };
+      expect(await diff(more, '-p', 'shop')).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining('--with-permissions'),
+      });
+      expect(await diff(more, '-p', 'shop', '--with-permissions')).toMatchObject({ code: 1, stderr: '' });
+      expect(await diff(more, '-p', '/', '--with-permissions')).toMatchObject({ code: 0 });
+    },
+  );
 
-  it('every reader names an unknown list, and pruning stops before its first request', async () => {
+  it('every reader refuses a misspelt list, and an import does so before its first request', async () => {
     const file = saved('slip.json', { ...whole, binding: [binding] });
     const warning = expect.stringContaining('unknown list "binding", which RabbitMQ ignores. Did you mean "bindings"?');
-    for (const flags of [{}, { 'dry-run': true }, { verify: true }])
-      expect((await importing(file, flags, posting(undefined))).notes).toContainEqual(warning);
-    expect(await diff({ binding: [binding] })).toMatchObject({ code: 0, stderr: warning });
-    expect(await importing(file, { 'prune-bindings': true, yes: true })).toMatchObject({
-      error: { exitCode: 65 },
-      seen: [],
-    });
+    for (const flags of [{}, { 'dry-run': true }, { verify: true }, { 'prune-bindings': true, yes: true }])
+      expect(await importing(file, flags)).toMatchObject({ error: { exitCode: 65, message: warning }, seen: [] });
+    expect(await diff({ binding: [binding] })).toMatchObject({ code: 65, stderr: warning });
   });
 
   it('the JSON has the parts of a binding, and no own objects', async () => {
@@ -339,5 +338,42 @@ describe('compressed definitions past the limit', () => {
     await expect(open(1024 ** 3 + 1)).rejects.toMatchObject(tooLarge);
     await expect(open(4)).rejects.toThrow('Failed to deserialise input');
     await expect(open(5)).resolves.toMatchObject({ parsed: { content: 'other' } });
+  });
+});
+
+describe('the drift check of one virtual host', () => {
+  const team = {
+    vhosts: [{ name: 'shop', default_queue_type: 'quorum' }],
+    users: [{ name: 'app', tags: [] }],
+    permissions: [{ vhost: 'shop', user: 'app', read: '.*' }],
+  };
+  const drift = async (file: object, live: object, ...words: string[]) => {
+    const { stdout } = await run([
+      'diff-definitions',
+      saved('1.json', file),
+      saved('2.json', live),
+      '-ojson',
+      ...words,
+    ]);
+    return JSON.parse(stdout).differences.map(({ kind, name }: Record<string, string>) => `${kind} ${name}`);
+  };
+
+  it('has its settings, its users and its permissions, and nothing of other teams', async () => {
+    const live = {
+      vhosts: [{ name: 'shop' }, { name: 'other' }],
+      users: [{ name: 'app', tags: ['administrator'] }, { name: 'stranger' }],
+      permissions: [
+        { vhost: 'shop', user: 'app', read: '' },
+        { vhost: 'other', user: 'stranger' },
+      ],
+    };
+    expect(await drift(team, live, '-p', 'shop')).toEqual(['users app', 'vhosts shop', 'permissions app']);
+    expect(await drift({ queues: [] }, live, '-p', 'shop')).toEqual([]);
+  });
+
+  it('has the settings in the export of one virtual host', async () => {
+    const header = { rabbitmq_definition_format: 'single_virtual_host', original_vhost_name: 'shop', queues: [] };
+    expect(await drift({ ...header, metadata: { default_queue_type: 'quorum' } }, team)).toEqual([]);
+    expect(await drift({ ...header, metadata: { default_queue_type: 'classic' } }, team)).toEqual(['vhosts shop']);
   });
 });

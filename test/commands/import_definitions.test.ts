@@ -99,36 +99,30 @@ describe('over HTTP', () => {
   const orders = (length: number) =>
     JSON.stringify({ queues: [{ name: 'orders', vhost: '/', durable: true, arguments: { 'x-max-length': length } }] });
 
-  it('reports objects that still differ, and exits with 69 with --verify', async () => {
+  it('fails if objects still differ', async () => {
     const { url } = await taking(orders(1));
     await run(url, { stdin: Buffer.from(orders(1)), verify: true });
     expect(notes).toEqual([]);
-    await run(url, { stdin: Buffer.from(orders(2)) });
-    expect(notes).toEqual([expect.stringContaining('queue orders in / already existed and was not changed')]);
-    await expect(run(url, { stdin: Buffer.from(orders(2)), verify: true })).rejects.toMatchObject({ exitCode: 69 });
+    await expect(run(url, { stdin: Buffer.from(orders(2)) })).rejects.toMatchObject({
+      exitCode: 69,
+      hint: expect.stringContaining('queue orders in / already existed and was not changed'),
+    });
   });
 
   it('--dry-run sends nothing', async () => {
     const { url, bodies } = await taking(orders(1));
-    const shown = await run(url, { stdin: Buffer.from(orders(2)), dry: true });
-    expect(shown).toMatchObject({ value: expect.stringContaining('! queue orders in / would not be changed') });
-    expect(await run(url, { stdin: Buffer.from(orders(2)), dry: true, verify: true })).toMatchObject({
-      kind: 'passed',
-    });
+    const same = await run(url, { stdin: Buffer.from(orders(1)), dry: true });
+    expect(same).toMatchObject({ value: expect.stringContaining('1 unchanged') });
+    expect(await run(url, { stdin: Buffer.from(orders(2)), dry: true })).toMatchObject({ kind: 'passed' });
     expect(bodies).toEqual([]);
   });
 
-  it('reports that the import succeeded when the comparison fails', async () => {
+  it('says that the file was imported when the comparison fails', async () => {
     const { url, bodies } = await taking('no JSON');
-    await run(url, { stdin: Buffer.from(orders(1)) });
-    expect([bodies.length, notes]).toEqual([
-      1,
-      [expect.stringContaining('imported, but the result could not be verified')],
-    ]);
-    const verified = run(url, { stdin: Buffer.from(orders(1)), verify: true });
-    await expect(verified).rejects.toMatchObject({
+    await expect(run(url, { stdin: Buffer.from(orders(1)) })).rejects.toMatchObject({
       message: expect.stringContaining('imported, but the result could not be verified'),
     });
+    expect(bodies).toHaveLength(1);
   });
 
   it.each([

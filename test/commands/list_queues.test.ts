@@ -11,7 +11,7 @@ const route = 'GET queues/%2F';
 const classic = { name: 'c', vhost: '/', type: 'classic', messages: 3, node: 'rabbit@mq1' };
 
 describe('list_queues', () => {
-  it('is one request for names and messages, without statistics', async () => {
+  it('lists names and messages without statistics, beside the records of the queues', async () => {
     const args = { columns: ['name', 'messages'] };
     const { seen, result } = await runCommand(listQueues, { args, answers: { [route]: [classic] } });
     expect(seen).toEqual([
@@ -19,17 +19,20 @@ describe('list_queues', () => {
         request: route,
         query: { columns: 'vhost,name,type,messages', disable_stats: true, enable_queue_totals: true },
       },
+      { request: route, query: { columns: 'vhost,name,type,state', disable_stats: true } },
     ]);
     expect(rowsOf(result)).toEqual([['c', 3]]);
     expect(result).toMatchObject({ columns: ['name', 'messages'], streamed: true });
   });
 
   it('names alone need no totals, and memory needs statistics', async () => {
-    const names = await runCommand(listQueues, { args: { columns: ['name'] }, answers: { [route]: [] } });
-    expect(names.seen[0]?.query).toEqual({ columns: 'vhost,name,type', disable_stats: true });
-    const memory = await runCommand(listQueues, { args: { columns: ['memory'] }, answers: { [route]: [] } });
-    expect(memory.seen[0]?.query).not.toHaveProperty('disable_stats');
-    expect(memory.seen).toHaveLength(1);
+    const answers = { [route]: [], 'GET nodes': [{ running: true }] };
+    const queries = async (column: string) =>
+      (await runCommand(listQueues, { args: { columns: [column] }, answers })).seen
+        .filter(({ request }) => request === route)
+        .map(({ query }) => query);
+    expect(await queries('name')).toEqual([{ columns: 'vhost,name,type', disable_stats: true }]);
+    expect(await queries('memory')).toEqual([{ columns: 'vhost,name,type,memory' }]);
   });
 
   it('falls back to the node tool if the node keeps no statistics', async () => {
@@ -55,7 +58,7 @@ describe('list_queues', () => {
       query.disable_stats === true ? [classic, stream] : [classic, { ...stream, messages: 7 }];
     const args = { columns: ['name', 'messages'] };
     const { seen, result } = await runCommand(listQueues, { args, answers: { [route]: answer } });
-    expect(requests(seen)).toEqual([route, route]);
+    expect(requests(seen)).toEqual([route, route, route]);
     expect(rowsOf(result)).toEqual([
       ['c', 3],
       ['s', 7],

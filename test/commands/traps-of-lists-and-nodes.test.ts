@@ -147,7 +147,7 @@ it('the tool of 3.10.8 writes JSON that does not import: definitions come over H
 it('--skip-if-unchanged does nothing in any version: the definitions are sent', async () => {
   const flags = { format: 'json', 'skip-if-unchanged': true };
   const given = { args: { file: '-' }, flags, stdin: Buffer.from('{"users":[]}') };
-  const answers = { ...administrator, 'GET vhosts': [], 'POST definitions': [''] };
+  const answers = { ...administrator, 'GET vhosts': [], 'POST definitions': [''], 'GET definitions': ['{}'] };
   const { error, seen } = await runCommand(importDefinitions, { ...given, answers });
   expect(error).toBeUndefined();
   expect(requests(seen)).toContain('POST definitions');

@@ -25,7 +25,7 @@ test('list_nodes shows what has arrived while the statistics wait for a frozen n
     answers,
     'list_nodes -s --timeout 2 state memory_used connections leaders',
   );
-  expect([code, stdout]).toEqual([0, 'running\tunknown\tunknown\t0\n']);
+  expect([code, stdout]).toEqual([69, 'running\tunknown\tunknown\t0\n']);
   expect(stderr).toMatch(/cannot show .*connections.*: no answer within --timeout/);
 });
 
@@ -69,7 +69,7 @@ test('describe-queue invents nothing for the parts that are forbidden or late', 
   };
   const { code, stdout } = await ask({ ...answers, 'GET policies/%2F': 401 }, 'describe-queue q --timeout 2 -o json');
   const described = JSON.parse(stdout);
-  expect([code, described.replicas]).toEqual([0, [{ node: 'rabbit@mq1', state: null }]]);
+  expect([code, described.replicas]).toEqual([69, [{ node: 'rabbit@mq1', state: null }]]);
   for (const key of ['messages', 'publish_rate', 'settings', 'policies', 'bindings', 'dead_letters', 'consumers'])
     expect(described[key], key).toBeNull();
   expect(described.health.not_checked).toContainEqual(expect.objectContaining({ check: 'queue-length' }));

@@ -23,7 +23,9 @@ test.each([
 ])('a %s queue of %s takes %s (argument %s, policy %s) from the %s', (type, version, key, given, set, origin) => {
   const queue = { name: 'q', type, arguments: { [`x-${key}`]: given } };
   const all = { policies: [policy('p', { [key]: set })], operatorPolicies: [] };
-  expect(explainSettings(queue, all, version, new Gaps()).settings.find((one) => one.key === key)).toMatchObject({
+  expect(
+    explainSettings(queue, all, version, new Gaps(() => {})).settings.find((one) => one.key === key),
+  ).toMatchObject({
     origin,
     value: origin === 'policy' ? set : given,
     overrides: [{ value: origin === 'policy' ? given : set }],
@@ -32,7 +34,7 @@ test.each([
 
 test('the broker settles a tie of priorities; without its word, the choice is unknown', () => {
   const all = { policies: [policy('a', { 'max-length': 1 }), policy('b', { 'max-length': 2 })], operatorPolicies: [] };
-  const explain = (more: Queue, gaps = new Gaps()) => ({
+  const explain = (more: Queue, gaps = new Gaps(() => {})) => ({
     ...explainSettings({ name: 'q', type: 'classic', ...more }, all, '4.2.5', gaps),
     unknown: gaps.all,
   });
@@ -45,7 +47,9 @@ test('the broker settles a tie of priorities; without its word, the choice is un
 
 const settingOf = (key: string, queue: Queue, version: string, given = {}, operator = {}) => {
   const all = { policies: [policy('p', given)], operatorPolicies: [policy('op', operator)] };
-  return explainSettings({ name: 'q', ...queue }, all, version, new Gaps()).settings.find((one) => one.key === key);
+  return explainSettings({ name: 'q', ...queue }, all, version, new Gaps(() => {})).settings.find(
+    (one) => one.key === key,
+  );
 };
 
 const certain = { 'dead-letter-exchange': 'dead', 'dead-letter-strategy': 'at-least-once' };

@@ -237,7 +237,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect(await parameters()).not.toContain('rabbitctl_');
   });
 
-  test('import_definitions: reports a conflicting queue, and exits like rabbitmqctl', async () => {
+  test('import_definitions: fails for a conflicting queue, which the broker keeps', async () => {
     const file = join(place, 'conflict.json');
     const queue = { name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: { 'x-max-length': 99 } };
     writeFileSync(file, JSON.stringify({ queues: [queue, { ...queue, name: 'new' }] }));
@@ -246,10 +246,10 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect(await toolSays(one, 'list_queues', 'name', '--quiet')).not.toContain('new');
     const { code, stderr } = await run('import_definitions', file);
     expect({ code, stderr }).toEqual({
-      code: 0,
+      code: 69,
       stderr: expect.stringContaining('queue orders in / already existed and was not changed'),
     });
-    expect((await run('import_definitions', file, '--verify')).code).toBe(69);
+    expect(dry.code).toBe(69);
     expect(await toolSays(one, 'list_queues', 'name', 'arguments', '--quiet')).toContain('10');
   });
 

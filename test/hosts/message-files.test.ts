@@ -141,7 +141,10 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
         await channel.consume(queue, () => {});
         const line = `dump-messages ${queue} --yes --limit 1`;
         if (type === 'quorum') await refused(69, /only to its single active consumer/, line);
-        else expect((await done(line)).stderr).toMatch(/has 1 consumer.*\nCopied 1 message/);
+        else {
+          expect((await done(line)).stderr).toMatch(/^Copied 1 message/);
+          await refused(69, /has 1 consumer.*\n.*has 2.?099 ready messages/, `dump-messages ${queue} --yes`);
+        }
       });
     });
 

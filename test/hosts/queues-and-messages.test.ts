@@ -155,19 +155,19 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
 
   // Only the node tool has pids.
   test.each(['list_queues', 'list_exchanges', 'list_bindings', 'list_queues pid'])(
-    '%s warns of a mistyped virtual host',
+    '%s fails for a mistyped virtual host',
     async (line) => {
       expect(await operator.run(...line.split(' '), '-p', 'a b/x', '-q', '-o', 'json')).toMatchObject({
-        code: 0,
+        code: 65,
         stdout: '[]\n',
-        stderr: `Warning: virtual host "a b/x" does not exist. Did you mean "${vhost}"?\n`,
+        stderr: expect.stringContaining(JSON.stringify(`Did you mean "${vhost}"?`)),
       });
     },
   );
 
-  test('list_policies_that_match warns of it, too', async () => {
+  test('list_policies_that_match fails for it, too', async () => {
     const ran = await operator.run('list_policies_that_match', 'e', '--object-type', 'exchange', '-p', 'a b/x');
-    expect(ran).toMatchObject({ code: 0, stderr: expect.stringContaining('"a b/x" does not exist') });
+    expect(ran).toMatchObject({ code: 65, stderr: expect.stringContaining("'a b/x' does not exist") });
   });
 
   test('deletes bindings by pattern', async () => {

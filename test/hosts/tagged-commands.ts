@@ -87,9 +87,8 @@ export const reads: Lines = {
     await_online_synchronized_mirror; check_if_node_is_mirror_sync_critical; check_protocol_listener amqp`,
     { overHttp: '3.8.10' },
   ),
-  // The tagged users have no clients of their own, and only the tag monitoring can tell that a list is empty or whole.
-  ...each('list_channels name user; list_connections; list_consumers queue_name consumer_tag', { tag: 'monitoring' }),
-  ...each('list_stream_consumers; list_stream_publishers', { tag: 'monitoring', overHttp: '4.0.0' }),
+  ...each('list_channels name user; list_connections; list_consumers queue_name consumer_tag'),
+  ...each('list_stream_consumers; list_stream_publishers', { overHttp: '4.0.0' }),
   'list_vhost_limits --global': { tag: 'monitoring' },
   // 3.8.9 lacks these HTTP health checks, so the commands read the node statistics, which need the monitoring tag.
   ...each('alarms; await_startup; check_alarms; check_port_listener 5672; check_running; is_running', {

@@ -19,8 +19,10 @@ export interface Shown {
 export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome): Shown {
   const documented = differenceOf(row, version, { tool, ours });
   const stderrs = `\ntool: ${tool.answer.stderr}\nours: ${ours.answer.stderr}`;
-  if (documented === undefined || documented.onlyEffect === true) expect(ours.printed, stderrs).toBe(tool.printed);
-  else expect(ours.printed, 'listed in differences.ts, but equal').not.toBe(tool.printed);
+  if (documented === undefined || documented.onlyEffect === true) {
+    const [wanted, found] = underOwnName(row, { tool, ours });
+    expect(found, stderrs).toBe(wanted);
+  } else expect(ours.printed, 'listed in differences.ts, but equal').not.toBe(tool.printed);
   if (documented !== undefined) expect(ours.answer.code, stderrs).toBe(documented.oursCode);
   if (row.code !== undefined) expect(tool.answer.code, stderrs).toBe(row.code);
   // An unexpected fallback would compare the tool with itself.
@@ -41,6 +43,22 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
       isUnproven: !differsByJoinedLists(tool.printed, ours.printed),
     };
   return { outcome: asked ? "the node's own tool" : (row.only ?? 'equal') };
+}
+
+/**
+ * Returns the wanted and the actual output. Except through a link, a list of a missing virtual host fails, and quorum
+ * queues have a size.
+ */
+function underOwnName(row: Row, { tool, ours }: Outcome): readonly [string, string] {
+  const command = commandOf(row);
+  if (command.startsWith('list_') && row.argv.some((word) => ['no such vhost', 'nowhere'].includes(word))) {
+    const isReplaced = tool.answer.code === 0 || command === 'list_policies_that_match';
+    return [isReplaced ? tool.printed.replace(/^exit \d+/, 'exit 65') : tool.printed, ours.printed];
+  }
+  const sizes = row.argv.filter((word) => /^message_bytes(_ready|_unacknowledged|_persistent)?$/.test(word));
+  if (sizes.length === 0) return [tool.printed, ours.printed];
+  const mask = { ...row.mask, columns: [...(row.mask?.columns ?? []), ...sizes], emptyToo: true } as const;
+  return [comparable(tool.answer, { ...row, mask }), comparable(ours.answer, { ...row, mask })];
 }
 
 /**

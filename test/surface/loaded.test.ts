@@ -15,8 +15,8 @@ beforeAll(async () => {
 });
 
 it('list_queues over HTTP loads no SSH, and less than a third of the program', async () => {
-  const server = await serve((_, response) =>
-    json(response, [{ name: 'q', vhost: '/', type: 'classic', messages: 3 }]),
+  const server = await serve(({ url }, response) =>
+    json(response, url?.startsWith('/api/overview') ? {} : [{ name: 'q', vhost: '/', type: 'classic', messages: 3 }]),
   );
   const run = await recordedRun(tool, ['--url', `http://127.0.0.1:${server.port}`, 'list_queues', '--quiet']);
   expect(run).toMatchObject({ stdout: 'name\tmessages\nq\t3\n', stderr: '', code: 0 });

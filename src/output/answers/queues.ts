@@ -75,6 +75,7 @@ const description = single('json', {
   policies: objects({ ...each(text, 'name kind'), priority: number, applies: boolean, reason: text }),
   bindings: objects({ ...each(text, 'source routing_key'), arguments: table }),
   dead_letters: object({ ...each(text, 'exchange routing_key outcome'), queues: texts }),
+  consumer_count: integer,
   consumers: objects({
     ...each(text, 'tag connection_name user peer_host channel'),
     ...each(boolean, 'active ack_required shares_channel'),

@@ -47,10 +47,10 @@ withOwnLab({ suite: newestSuite, hosts: 3, prefix: 'nrc' }, 'delayed messages of
     expect(changed).toContain('jobs (3 delayed messages, due within');
     expect(changed).not.toContain('dead letters wait');
     await named('delete_queue jobs --if-empty', 64);
-    expect(await named('dump-messages jobs')).toContain('3 delayed messages');
+    expect(await named('dump-messages jobs', 69)).toContain('3 delayed messages');
     expect(await named('move-messages jobs --to other --limit 1 --yes')).toContain('jobs keeps 3 messages');
     const dump = `dump-messages jobs --remove --file ${join(operator.home, 'dump')}`;
-    expect(await named(dump, 69)).toMatch(/3 delayed messages.*\n.*has all 1 ready message/);
+    expect(await named(dump, 69)).toMatch(/3 delayed messages.*\n.*has 1 ready message/);
     await awaitCounts(blue, { messages: 3, messages_delayed: 3 });
   });
 

@@ -1,11 +1,13 @@
 import type { ManagementApi } from '../../../api/management-api.js';
 import { hasStatisticsDisabled } from '../../../api/overview.js';
-import { isStatisticsColumn, listDownQueues, listQueues, type Queue, queueItems } from '../../../api/queues.js';
+import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../../api/queues.js';
 import { prefetchOrEmpty } from '../../../api/refusals.js';
 import { type Items, prefetchFirstBatch } from '../../../async/items.js';
 import { NotOverHttp } from '../../../errors.js';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../../format/erlang/term.js';
+import { withDownQueues } from '../../../queues/down-queues.js';
 import { type Feature, hasFeature } from '../../../versions/capabilities.js';
+import { invokedTool } from '../../program.js';
 import { isExactOverHttp, scalarTerm } from './http-column.js';
 import { messageRateColumn } from './rates.js';
 
@@ -29,6 +31,15 @@ const field = (name: string, ...types: readonly QueueType[]): QueueColumn => ({
   fields: [name],
   term: (queue) =>
     types.length === 0 || types.some((type) => type === queue.type) ? scalarTerm(queue[name]) : emptyAtom,
+});
+
+/** The statistics of a quorum queue have its size, which the node tool leaves empty. */
+const bytesColumn = (name: string): QueueColumn => ({
+  fields: [name],
+  term: (queue) =>
+    queue.type === 'classic' || (queue.type === 'quorum' && invokedTool() === undefined)
+      ? scalarTerm(queue[name])
+      : emptyAtom,
 });
 
 const atom = (name: string): QueueColumn => ({
@@ -87,11 +98,11 @@ export const queueColumns: Readonly<Record<string, QueueColumn>> = {
   messages_unacknowledged_ram: field('messages_unacknowledged_ram', 'classic'),
   messages_ram: field('messages_ram', 'classic', 'quorum'),
   messages_persistent: field('messages_persistent', 'classic'),
-  message_bytes: field('message_bytes', 'classic'),
-  message_bytes_ready: field('message_bytes_ready', 'classic'),
-  message_bytes_unacknowledged: field('message_bytes_unacknowledged', 'classic'),
+  message_bytes: bytesColumn('message_bytes'),
+  message_bytes_ready: bytesColumn('message_bytes_ready'),
+  message_bytes_unacknowledged: bytesColumn('message_bytes_unacknowledged'),
   message_bytes_ram: field('message_bytes_ram', 'classic', 'quorum'),
-  message_bytes_persistent: field('message_bytes_persistent', 'classic'),
+  message_bytes_persistent: bytesColumn('message_bytes_persistent'),
   head_message_timestamp: field('head_message_timestamp', 'classic'),
   disk_reads: onlyOnNode,
   disk_writes: onlyOnNode,
@@ -134,8 +145,13 @@ const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'];
  * Streams a virtual host's queues with the given fields. Sends a second request only if the cheap totals are missing
  * for a queue (streams, in every version so far). As in rabbitmqctl, an unknown virtual host gives an empty list.
  */
-export function queuesWithTotals(api: ManagementApi, vhost: string, fields: readonly string[]): Promise<Items<Queue>> {
-  return prefetchOrEmpty(api, streamWithTotals(api, vhost, fields));
+export function queuesWithTotals(
+  api: ManagementApi,
+  vhost: string,
+  fields: readonly string[],
+  asTool: boolean,
+): Promise<Items<Queue>> {
+  return prefetchOrEmpty(api, withDownQueues(api, { vhost, fields, asTool }, streamWithTotals(api, vhost, fields)));
 }
 
 async function* streamWithTotals(api: ManagementApi, vhost: string, fields: readonly string[]): Items<Queue> {
@@ -144,24 +160,15 @@ async function* streamWithTotals(api: ManagementApi, vhost: string, fields: read
   const rest: Queue[] = [];
   // The statistics can name a former replica for minutes. `listQueues` corrects them by the queue's record.
   const hasPlacement = fields.some((field) => ['members', 'leader', 'online'].includes(field));
-  const batches = hasPlacement ? [await listWithPlacement(api, vhost, fields)] : queueItems(api, vhost, fields);
+  const batches = hasPlacement
+    ? [await listQueues(api, vhost, [...fields, 'members'])]
+    : queueItems(api, vhost, fields);
   for await (const batch of batches) {
     if (rest.length === 0 && batch.every(hasTotals)) yield batch;
     // The rest waits for the second answer: their order is the server's.
     else rest.push(...batch);
   }
   if (rest.length > 0) yield fillMissing(rest, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
-}
-
-/** Who asks for the state and the replicas looks for queues that are down, and the statistics omit some of those. */
-async function listWithPlacement(api: ManagementApi, vhost: string, fields: readonly string[]) {
-  const columns = [...fields, 'members'];
-  const [listed, down] = await Promise.all([
-    listQueues(api, vhost, columns),
-    fields.includes('state') ? listDownQueues(api, vhost, columns) : [],
-  ]);
-  const names = new Set(listed.map(({ name }) => name));
-  return [...listed, ...down.filter(({ name }) => !names.has(name))];
 }
 
 /** Fills missing fields from the second response. */

@@ -1,0 +1,35 @@
+import type { ObjectKind } from '../api/definitions.js';
+import type { Difference } from './differences.js';
+import { permissionKinds } from './document.js';
+import type { DefinitionsFile } from './read-definitions.js';
+
+/** True if a side says something about this kind. A cluster has no `lists`, and says all. */
+export const declares = ({ lists }: DefinitionsFile, kind: ObjectKind): boolean => lists?.has(kind) ?? true;
+
+/**
+ * Returns whether a difference concerns one virtual host: its objects, its own settings and its users. A file need not
+ * declare the virtual host or the users, so it is no difference if it lacks them.
+ */
+export function concernsVhost(
+  vhost: string,
+  first: DefinitionsFile,
+  second: DefinitionsFile,
+): (difference: Difference) => boolean {
+  const users = new Set([first, second].flatMap((side) => usersOf(side, vhost)));
+  return ({ object, change }) => {
+    if (object.kind !== 'users' && object.kind !== 'vhosts') return object.vhost === vhost;
+    const isLeftOut = change !== 'changed' && (change === 'added' ? first : second).lists !== undefined;
+    return !isLeftOut && (object.kind === 'users' ? users.has(object.name) : object.name === vhost);
+  };
+}
+
+/** Those with permissions in the virtual host, or all users of a file that declares no other virtual host. */
+function usersOf({ objects, lists }: DefinitionsFile, vhost: string): readonly unknown[] {
+  const permitted = permissionKinds.flatMap((kind) => [...objects.ofKind(kind)]);
+  const places = [...permitted.map((one) => one.vhost), ...objects.ofKind('vhosts').map(({ name }) => name)];
+  const isOnlyOne = lists !== undefined && places.every((place) => place === vhost);
+  return [
+    ...permitted.filter((one) => one.vhost === vhost).map(({ record }) => record.user),
+    ...(isOnlyOne ? objects.ofKind('users').map(({ name }) => name) : []),
+  ];
+}

@@ -1,0 +1,102 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { json } from '../api/servers.js';
+import { type Answer, broker } from './broker.js';
+import { nodeTool } from './own-tool.js';
+import { run } from './world.js';
+
+const [, program = ''] = process.argv;
+const throughLink = () => process.argv.splice(1, 1, '/usr/local/bin/rabbitmqctl');
+afterEach(() => process.argv.splice(1, 1, program));
+
+const queue = (name: string, more = {}) => ({ vhost: '/', name, type: 'classic', state: 'running', ...more });
+const common = { 'GET vhosts': [{ name: '/' }], 'GET nodes': [{ name: 'rabbit@mq1', running: true }] };
+
+async function ask(answers: Readonly<Record<string, Answer>>, line: string, stdout = '') {
+  const tool = nodeTool((await broker({ ...common, ...answers })).url, { stdout });
+  return { ...(await run(['--config', tool.config, ...line.split(' ')])), calls: tool.calls() };
+}
+
+describe('a queue that is down', () => {
+  const [up, down] = [queue('up', { messages: 3 }), queue('lost', { state: 'down' })];
+  const answering =
+    (totals: readonly object[], ...records: readonly (readonly object[])[]): Answer =>
+    (response, { query }) =>
+      json(response, query.enable_queue_totals ? totals : ((records as object[][]).shift() ?? []));
+  const omitted = () => ({ 'GET queues/%2F': answering([up], [up, down], [up, down]) });
+
+  it('keeps its row, with unknown counts', async () => {
+    const { code, stdout } = await ask(omitted(), 'list_queues name state messages -o json');
+    expect([code, JSON.parse(stdout)[1]]).toEqual([0, { name: 'lost', state: 'down', messages: null }]);
+  });
+
+  it('is omitted through a link, as by the node tool', async () => {
+    throughLink();
+    expect(await ask(omitted(), 'list_queues -s')).toMatchObject({ code: 0, stdout: 'up\t3\n' });
+  });
+
+  it('is not confused with one that has just been deleted', async () => {
+    const answers = { 'GET queues/%2F': answering([up], [up, queue('gone')], [up]) };
+    expect((await ask(answers, 'list_queues -s')).stdout).toBe('up\t3\n');
+  });
+
+  it('is found in the list with totals if no node has started it', async () => {
+    const answers = { 'GET queues/%2F': answering([up, down], [up]), 'GET nodes': [{ running: false }] };
+    expect((await ask(answers, 'list_queues -s name')).stdout).toBe('up\nlost\n');
+  });
+});
+
+it('a quorum queue has a size, except through a link', async () => {
+  const answers = { 'GET queues/%2F': [queue('q', { type: 'quorum', message_bytes: 1000 })] };
+  expect((await ask(answers, 'list_queues -s name message_bytes')).stdout).toBe('q\t1000\n');
+  throughLink();
+  expect((await ask(answers, 'list_queues -s name message_bytes')).stdout).toBe('q\t\n');
+});
+
+describe('a consumer that has just subscribed', () => {
+  const idle = { consumers: 0, messages: 0, consumer_details: [] };
+  const answers = {
+    'GET queues/%2F': [queue('new', idle), queue('idle', idle)],
+    'GET queues/%2F/new': queue('new', idle),
+    'GET consumers/%2F': [],
+  };
+  const onNode = `queue ${btoa('/\0new')} 1\nqueue ${btoa('/\0idle')} 0\nqueues_asked\n`;
+
+  it('is counted for a filter on consumers, in one call', async () => {
+    const { stdout, calls } = await ask(answers, 'list_queues -s name consumers --filter consumers=0', onNode);
+    expect([stdout, calls.filter(({ tool }) => tool === 'rabbitmqctl').length]).toEqual(['idle\t0\n', 1]);
+  });
+
+  it('costs a plain list no call', async () => {
+    expect((await ask(answers, 'list_queues name consumers', onNode)).calls).toEqual([]);
+  });
+
+  it('is counted by describe-queue', async () => {
+    const { stdout } = await ask(answers, 'describe-queue new -o json', onNode);
+    expect(JSON.parse(stdout)).toMatchObject({ consumer_count: 1, consumers: null });
+  });
+
+  it('is counted and listed through a link', async () => {
+    throughLink();
+    expect((await ask(answers, 'list_queues -s name consumers', onNode)).stdout).toBe('new\t1\nidle\t0\n');
+    expect((await ask(answers, 'list_consumers queue_name', onNode)).calls.at(-1)?.words).toContain('list_consumers');
+  });
+});
+
+it('a missing virtual host is an empty list through a link', async () => {
+  throughLink();
+  expect(await ask({}, 'list_queues -s -p shpo')).toMatchObject({ code: 0, stdout: '', stderr: '' });
+});
+
+it('describe-queue and list_nodes fail after their answer if a part is hidden', async () => {
+  const answers = {
+    'GET whoami': { name: 'watcher', tags: ['monitoring'] },
+    ...{ 'GET queues': [], 'GET exchanges': [], 'GET queues/%2F/q': queue('q') },
+  };
+  expect(await ask(answers, 'list_nodes -s name leaders')).toMatchObject({
+    ...{ code: 77, stdout: 'rabbit@mq1\tunknown\n' },
+    stderr: expect.stringContaining('set_permissions'),
+  });
+  expect(await ask({ ...answers, 'GET nodes': 403 }, 'describe-queue q')).toMatchObject({
+    ...{ code: 77, stdout: expect.stringContaining('Queue q') },
+  });
+});

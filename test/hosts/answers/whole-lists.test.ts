@@ -1,0 +1,58 @@
+import { type Channel, type ChannelModel, connect } from 'amqplib';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { LabHost } from '../../lab/lab-host.js';
+import { until } from '../../lab/until.js';
+import { withLab } from '../../lab/with-lab.js';
+import { asAdministrator } from '../as-administrator.js';
+import { Operator } from '../operator.js';
+import { outputOf } from '../states.js';
+
+withLab('forky', 'lists that the statistics would falsify', (lab) => {
+  let host: LabHost;
+  let operator: Operator;
+  let connection: ChannelModel;
+  let channel: Channel;
+  const typed = async (line: string) => outputOf(line, await operator.run(...line.split(' ')));
+  const throughLink = async (line: string) =>
+    outputOf(line, await operator.shell(`${operator.home}/rabbitmqctl -n ${host.node} -s ${line}`));
+
+  beforeAll(async () => {
+    host = lab().hosts[0] as LabHost;
+    operator = new Operator(lab(), { hosts: [host] });
+    await typed(`install-links ${operator.home}`);
+    const { username, password } = lab();
+    connection = await connect({ hostname: host.address, username, password });
+    channel = await connection.createChannel();
+  });
+  afterAll(async () => {
+    await connection.close();
+    operator.leave();
+  });
+
+  test.each(['classic', 'quorum'])('a %s queue has a size, and a new consumer is counted', async (type) => {
+    await channel.assertQueue(type, { arguments: { 'x-queue-type': type } });
+    channel.sendToQueue(type, Buffer.alloc(1000));
+    const sizes = () => typed(`list_queues -s name message_bytes --filter name=${type}`);
+    await until('the size', async () => /\t1\d{3}\n/.test(await sizes()));
+    const unused = () => typed('list_queues -s name consumers --filter consumers=0');
+    expect(await unused()).toContain(type);
+    await channel.consume(type, () => {});
+    const [filtered, described, counts, consumers] = await Promise.all([
+      unused(),
+      typed(`describe-queue ${type} -o json`),
+      throughLink('list_queues name consumers'),
+      throughLink('list_consumers queue_name'),
+    ]);
+    expect(filtered).not.toContain(type);
+    expect(JSON.parse(described).consumer_count).toBe(1);
+    expect(counts).toContain(`${type}\t1\n`);
+    expect(consumers).toContain(type);
+  });
+
+  test.each(['name', 'pid'])('a missing virtual host fails a list of the %s, except through a link', async (column) => {
+    expect(await operator.run('list_queues', '-p', 'absent', column)).toMatchObject({ code: 65 });
+    expect(await throughLink(`list_queues -p absent ${column}`)).toBe('');
+    await asAdministrator(lab(), host)('PUT', 'vhosts/empty', {});
+    expect(await typed(`list_queues -s -p empty ${column}`)).toBe('');
+  });
+});
