@@ -36,6 +36,11 @@ export class MemberWatch {
     this.#rules = rules;
   }
 
+  /** True once a read has waited for a silent peer. */
+  get hasStalled(): boolean {
+    return this.#known !== undefined;
+  }
+
   /** Returns `api`, which belongs to `node`, under this watch. */
   watched(node: Node, api: ManagementApi): ManagementApi {
     const watched = aroundRequests(api, async (method, send, _isStreamed, target, options = {}) => {

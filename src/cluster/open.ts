@@ -206,7 +206,8 @@ class ConfiguredCluster implements Cluster {
   }
 
   #askVersion(): Promise<NodeVersion> {
-    const api = this.#failover;
+    // The target would name its version only once its peer has been dropped.
+    const api = this.#failover ?? (this.#watch?.hasStalled ? this.api : undefined);
     if (api === undefined) return this.#target.version();
     // Not `target.version()`: it would ask over HTTP once more.
     const fallback = async () => versionViaTool(await this.target());

@@ -4,6 +4,7 @@ import { script } from '../../ssh/script.js';
 import { containerOfNode } from '../../text/advice.js';
 import { type DoctorItem, ok, warning } from '../doctor-item.js';
 import { askEach } from '../facts/node-queries.js';
+import { silenceOfMachine } from '../facts/silent-nodes.js';
 import { type NodeAnswers, rowOf, type Snapshot } from '../facts/snapshot.js';
 import {
   formatNumber,
@@ -20,9 +21,11 @@ export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise
   if (limits.clock.warning === undefined) return outcome([]);
   const access = nodes.some(({ name }) => containerOfNode(name)) ? 'exec' : 'SSH';
   if (apiOnly) return outcome([], [{ check: 'clock', reason: `this check needs ${access}, which --api-only forbids` }]);
-  const { found: offsets, unchecked } = await askEach(nodes, async (member) => [
-    { node: member.name, ...(await readMachineOnce(member, nodes)) },
-  ]);
+  const { found: offsets, unchecked } = await askEach(nodes, async (member) => {
+    const silence = await silenceOfMachine(member.node, member, 3000);
+    if (silence !== undefined) throw silence;
+    return [{ node: member.name, ...(await readMachineOnce(member, nodes)) }];
+  });
   const notChecked = unchecked.map(
     ({ node, error }): NotChecked => ({ check: 'clock', node: node.name, reason: error.message }),
   );

@@ -36,10 +36,13 @@ Records = case Wanted of
     {resource, V, queue, Name} <- [amqqueue:get_name(Q)], lists:prefix(Wanted, [V, Name])])
 end,
 Home = fun(Q) -> case amqqueue:get_pid(Q) of {_, N} -> N; P when is_pid(P) -> node(P); _ -> null end end,
-Keys = [state, messages, messages_ready, messages_unacknowledged, consumers, memory],
+%% A stream would count its consumers on all members.
+Keys = fun(Q) ->
+  [state, messages, messages_ready, messages_unacknowledged, memory | [consumers || amqqueue:get_type(Q) =/= rabbit_stream_queue]]
+end,
 Served = [Record || {_, Q} = Record <- Records, lists:member(Home(Q), Running)],
 Infos = maps:from_list(lists:zip([Key || {Key, _} <- Served], CallAll([
-  {Home(Q), rabbit_amqqueue, info, [Q | [Keys || amqqueue:get_type(Q) =/= rabbit_classic_queue]]} || {_, Q} <- Served],
+  {Home(Q), rabbit_amqqueue, info, [Q | [Keys(Q) || amqqueue:get_type(Q) =/= rabbit_classic_queue]]} || {_, Q} <- Served],
   2500 + length(Served)))),
 Queue = fun({[V, Name] = Key, Q}) ->
   Info = maps:get(Key, Infos, [{state, down}]),
