@@ -69,7 +69,7 @@ const suffices = (tag: Tag, needed: Tag): boolean =>
 
 function partial(line: string, answer: Finished, whole: number): string | undefined {
   if (!line.startsWith('list_') || answer.code !== 0 || rowsIn(answer) === whole) return undefined;
-  return /sees only/.test(answer.stderr) ? undefined : `${rowsIn(answer)} lines of ${whole}, and not a word about it`;
+  return `${rowsIn(answer)} lines of ${whole}, with exit code 0`;
 }
 
 const rowsIn = (answer: Finished | undefined): number => answer?.stdout.split('\n').length ?? 0;
