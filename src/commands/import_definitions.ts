@@ -16,6 +16,7 @@ import {
   type DefinitionsFile,
   describeOtherContent,
   loadDefinitions,
+  refuseMisspelt,
   requireDefinitions,
   unknownNameWarnings,
 } from '../definitions/read-definitions.js';
@@ -46,7 +47,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     format: oneOf('format of the file', ['json', 'erlang'], 'json', parseFormat),
     'skip-if-unchanged': flag('accepted and ignored, as in the node tool'),
     'omit-links': rabbitctlOnly(flag('omit shovels and federation upstreams, as for a test copy of a virtual host')),
-    verify: rabbitctlOnly(flag('exit with 69 if the imported definitions differ from the file')),
+    verify: rabbitctlOnly(
+      flag('also fail if the file has no definitions, or if the import has ended the login that checks the result'),
+    ),
     'prune-bindings': rabbitctlOnly(
       flag(
         'after the import, remove each binding that leads to a queue of the file but is not in the file; asks first, and implies --verify',
@@ -110,7 +113,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         signal,
         version: rabbitmq,
         json: outputFormat !== 'text',
-        verify: this.verifies,
+        verify: this.isStrict,
         stale: await pruning?.findStaleBindings(api, placed.objects),
       });
     }
@@ -130,7 +133,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       throwIfUnread(error, syntaxFault);
       throw finished ? await explainFailedImport(reworded(error), finished) : reworded(error);
     }
-    if (finished) await verifyImport(finished, this.verifies, note);
+    if (finished) await verifyImport(finished, { isStrict: this.isStrict, needsProof: this.verifies }, note);
     else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
     if (pruning && objects)
       return (await import('../cli/support/prune-bindings.js')).pruneBindings(this.context, api, objects);
@@ -139,6 +142,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       return value(`Imported the definitions, and verified ${counted(objects.size, 'object')}.`);
     const line = hasFeature(rabbitmq, 'import_names_node_log') ? `${started} ${watchLog}` : started;
     return value(outputFormat === 'erlang' ? `${line}\n` : line);
+  }
+
+  /** The node tool succeeds with whatever the server has made of the file. */
+  private get isStrict(): boolean {
+    return this.verifies || invokedTool() === undefined;
   }
 
   /** An old binding may go only when the one that replaces it is there. */
@@ -181,6 +189,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       if (!isPlain) throw deserialiseError(parsed.hint);
       return undefined;
     }
+    if (this.isStrict) refuseMisspelt(parsed);
     for (const line of unknownNameWarnings(parsed)) note(line);
     if (!isPlain) requireDefinitions(parsed);
     else if (parsed.content === 'other') note(`Warning: ${describeOtherContent(parsed)}`);

@@ -7,6 +7,7 @@ import type { LabHost } from '../../lab/lab-host.js';
 import { withOwnLab } from '../../lab/with-own-lab.js';
 import { commands } from '../../surface/snapshot.js';
 import { asAdministrator } from '../as-administrator.js';
+import { enablePlugins } from '../migration/scene.js';
 import { Operator } from '../operator.js';
 import { runningMembers, toolSays } from '../states.js';
 import { writers } from './writing-commands.js';
@@ -87,6 +88,7 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
 
   beforeAll(async () => {
     if ((await runningMembers(host(1))).length < 3) await lab().formCluster();
+    await enablePlugins(lab());
     operator = new Operator(lab(), { hosts: lab().hosts });
     await http('PUT', 'vhosts/shop', {});
     await declareNamed();
@@ -161,7 +163,6 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
     if (/set_disk_free_limit/.test(line)) await toolSays(host(1), 'set_disk_free_limit', '50MB');
     if (/suspend_listeners| drain$/.test(line)) return;
     const said = `exit code ${ran.code}\n${ran.stdout}${ran.stderr}`;
-    if (process.env.SAY) console.log('SAID', line, said.slice(0, 700));
     for (const vhost of line.includes('delete_vhost') ? ['/'] : vhosts)
       await expect.poll(() => stock(vhost), { message: said, timeout: 60_000, interval: 500 }).toEqual(whole);
     if (refused.test(line)) expect([ran.code, said]).toEqual([69, expect.stringContaining('--allow-message-loss')]);
