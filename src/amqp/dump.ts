@@ -156,7 +156,7 @@ export class Dump {
         risk.fitting === undefined ? 'cannot stop before the memory alarm begins' : 'stops when memory runs short';
       // A script may go on if the guard can stop it in time, or if the estimate is only the worst case.
       const asks = this.#context.interactive || (risk.fitting === undefined && guard.messageBytes !== undefined);
-      note(`Warning: ${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`);
+      this.#context.note(`Warning: ${risk.text} The dump ${end}.\n${memoryAdvice(risk.fitting)}`);
       if (asks && !(await this.#context.confirm('Dump the queue?')))
         throw new UsageError('not confirmed, so nothing was read');
     }

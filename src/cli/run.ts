@@ -2,7 +2,7 @@ import { mapBatches } from '../async/items.js';
 import type { Node } from '../cluster/cluster.js';
 import { isTemporary } from '../cluster/retry.js';
 import { toolNotice } from '../cluster/tool-notice.js';
-import { CliError, TimedOut, Unavailable } from '../errors.js';
+import { CliError, NotOverHttp, TimedOut, Unavailable } from '../errors.js';
 import { outlet } from '../format/outlet.js';
 import type { Result } from '../format/result.js';
 import { visible } from '../format/visible.js';

@@ -104,7 +104,14 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
           await channel.bindQueue('full', 'events', '#');
           await channel.waitForConfirms();
         });
-    const message = { exchange: '', routing_key: 'paid', properties: {}, payload: 'new', payload_encoding: 'string' };
+    const message = {
+      version: 1,
+      exchange: '',
+      routing_key: 'paid',
+      properties: {},
+      payload: 'new',
+      payload_encoding: 'string',
+    };
     const shovel = { 'src-uri': 'amqp://', 'src-queue': 'failed', 'dest-uri': 'amqp://', 'dest-queue': 'orders' };
     const files = {
       ...{ 'backup.json': named('/'), 'dead.ndjson': message, 'shovel.json': shovel, 'key.json': {} },
