@@ -84,6 +84,9 @@ export class MemberWatch {
       // The other side may have the object, or an answer.
       if (error instanceof DataError || error instanceof WaitsForPeer) await side;
       if (!(error instanceof TimedOut) || error.hint || !mayStall || this.#names.length < 2) throw error;
+      // With -n, the request may have waited for an identity check that began much earlier.
+      const sight = await Promise.race([this.#look(node).whole, pause(silence)]);
+      if (sight?.awaited.length) throw new WaitsForPeer(node, sight);
       throw new TimedOut(error.message, { hint: `A node may hang. ${healthAdvice()}`, cause: error });
     }
   }
