@@ -56,7 +56,6 @@ export async function connect(
     env: proc.env,
     signal: command.stopsGracefully && !onlyReads({ command, input }) ? delayAbort(proc.signal, 30_000) : proc.signal,
     warn: (line: string) => terminal.note(line),
-    reportGap: onlyReads({ command, input }) ? reportGap : undefined,
     watch: watchRules(command, input, settings, terminal.interactive, reportGap),
     readFirstLine: async () => (await firstLine) ?? '',
     ...(terminal.interactive ? { askSecret: (prompt: string) => terminal.readSecret(prompt) } : {}),

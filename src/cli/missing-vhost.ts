@@ -1,7 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { Node } from '../cluster/cluster.js';
+import { queryTool } from '../cluster/discovery.js';
 import { visibleVhosts } from '../cluster/visibility.js';
-import { CheckFailed, DataError } from '../errors.js';
+import { asUnknown, DataError } from '../errors.js';
 import { visible } from '../format/visible.js';
 import { commandToType } from '../text/advice.js';
 import { nearest } from '../text/nearest.js';
@@ -25,15 +26,14 @@ export async function reportMissingVhost(
   gaps.report(new DataError(`Virtual host '${vhost}' does not exist`, { hint: visible(hint) }));
 }
 
-/** `eval` usually needs no second Erlang VM. */
+/** `eval` usually needs no second Erlang VM, but sudoers may allow only the lists. */
 async function vhostsOnNode(node: Node): Promise<readonly string[]> {
   const expression = 'io:put_chars([["vhost ", base64:encode(N), "\\n"] || N <- rabbit_vhost:list_names()]).';
-  const { code, stdout, stderr } = await node.tool('rabbitmqctl', ['eval', expression], { quiet: true });
-  if (code !== 0)
-    throw new CheckFailed(`the list is empty, but ${node.name} did not say whether the virtual host exists`, {
-      hint: stderr.trim(),
-    });
-  return [...stdout.matchAll(/^vhost (\S*)$/gm)].map(([, name = '']) => Buffer.from(name, 'base64').toString());
+  const quick = await node.tool('rabbitmqctl', ['eval', expression], { quiet: true }).catch(asUnknown);
+  if (quick?.code === 0)
+    return [...quick.stdout.matchAll(/^vhost (\S*)$/gm)].map(([, name = '']) => Buffer.from(name, 'base64').toString());
+  const listed = await queryTool(node, 'rabbitmqctl', 'list_vhosts');
+  return (listed as readonly { readonly name: string }[]).map(({ name }) => name);
 }
 
 /** After the banner, every formatter prints an empty list as nothing, or as brackets. */

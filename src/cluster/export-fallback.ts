@@ -6,7 +6,7 @@ import { type ManagementApi, path, type RequestOptions } from '../api/management
 import type { Overview } from '../api/overview.js';
 import { asRecord } from '../api/shapes.js';
 import { QueueUnlisted } from '../api/unlisted-queues.js';
-import { CheckFailed, CliError, Interrupted, NotFound, Unavailable } from '../errors.js';
+import { CheckFailed, CliError, NotFound, Unavailable } from '../errors.js';
 import { commandToType } from '../text/advice.js';
 import { hasFeature } from '../versions/capabilities.js';
 import type { Node } from './cluster.js';
@@ -65,7 +65,7 @@ async function* streamExport(
     const chunks = isReadWhole ? [await completeExport(api, await buffer(overHttp), options)] : overHttp;
     yield* version !== undefined && hasFeature(version, 'internal_exchanges_in_export')
       ? chunks
-      : withInternalExchanges(api, chunks, warn, options);
+      : withInternalExchanges(api, chunks, options);
   } catch (error) {
     // These errors come before any chunk is yielded.
     if (!(error instanceof QueueUnlisted || isServerError(error) || (mayBreakOff && isConnectionLost(error))))
@@ -73,7 +73,7 @@ async function* streamExport(
     const explained = await explainFailedExport(api, error);
     if (nodes === undefined) throw explained;
     warn(toolNotice('rabbitmqctl', explained.message));
-    yield* withInternalExchanges(api, [await exportViaNodeTool(await nodes(), explained, options)], warn, options);
+    yield* withInternalExchanges(api, [await exportViaNodeTool(await nodes(), explained, options)], options);
   }
 }
 
@@ -92,18 +92,12 @@ async function readExporter(api: ManagementApi, options: RequestOptions): Promis
 async function* withInternalExchanges(
   api: ManagementApi,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  warn: ExportFallback['warn'],
   options: RequestOptions,
 ): AsyncGenerator<Uint8Array, void> {
   const internal: Fields[] = [];
   const query = { disable_stats: true, columns: 'vhost,name,type,durable,auto_delete,internal,arguments' };
-  try {
-    for await (const batch of api.items(path`exchanges`, { ...options, query }))
-      internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
-  } catch (error) {
-    if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
-    warn(`Warning: the definitions may lack internal exchanges, which could not be listed: ${error.message}`);
-  }
+  for await (const batch of api.items(path`exchanges`, { ...options, query }))
+    internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
   if (internal.length === 0) return yield* chunks;
   const identity = ({ vhost, name }: Fields) => `${vhost}\0${name}`;
   yield* rewriteList(chunks, 'exchanges', (exported) => {

@@ -27,6 +27,7 @@ export class MemberWatch {
   readonly #rules: WatchRules;
   readonly #looks = new Map<Node, Look>();
   readonly #sides = new Map<Node, Promise<Unavailable | undefined>>();
+  readonly #outvoted = new Set<Node>();
   readonly #probes = new Map<Node, Promise<unknown>>();
   readonly #sinceAnswer = new Map<Node, () => number>();
   #known: Promise<typeof import('./known-answers.js')> | undefined;
@@ -97,7 +98,8 @@ export class MemberWatch {
     const ask = () => node.address.request('GET', path`whoami`, limitsOf(options));
     await this.#read(node, ask, path`whoami`, options).catch((error: unknown) => {
       if (error instanceof DataError) return;
-      if (!(error instanceof ApiUnavailable) || !error.reached) throw error;
+      // The command's guards have read from this member, and another may be on the other side of a partition.
+      if (!(error instanceof ApiUnavailable) || !error.reached || this.#sinceAnswer.has(node)) throw error;
       throw new ApiUnavailable(error.why, error.message, { reached: false, hint: error.hint, cause: error });
     });
   }
@@ -140,7 +142,7 @@ export class MemberWatch {
     return never();
   }
 
-  /** Rejects once with InMinority if a member of the majority can take the request. Otherwise reports the gap. */
+  /** Rejects with InMinority if a member of the majority can take the request. Otherwise reports the gap. */
   async #requireMajority(node: Node, { failoverTimeout }: RequestOptions): Promise<void> {
     if (!this.#rules.seeksMajority || this.#names.length < 2) return;
     const gap = await this.#sides.getOrInsertComputed(node, async () => {
@@ -155,18 +157,18 @@ export class MemberWatch {
           if (hasMajority(seen) && this.#cluster.nodes.includes(other)) majority.resolve(true);
           return seen.missing.includes(node.name) ? 'apart' : 'unknown';
         }
+        // No node misses itself, so a load balancer has led to another one.
+        if (seen?.missing.includes(other.name)) return 'unknown';
         return seen !== undefined || (await isStopped) ? 'gone' : 'unknown';
       });
       const found = await Promise.race([majority.promise, Promise.all(states)]);
-      if (found === true && failoverTimeout !== undefined) {
-        this.#sides.set(node, Promise.resolve(minorityGap(node.name, sight)));
-        throw new InMinority(node.name);
-      }
+      if (found === true) this.#outvoted.add(node);
       // Members that are merely stopped leave no other side. One of two that is silent is probably rebooting.
       const isHalf = sight.missing.length === sight.members.length / 2;
       const isSplit = found === true || found.includes('apart') || (!isHalf && found.includes('unknown'));
       return isSplit ? minorityGap(node.name, sight) : undefined;
     });
+    if (this.#outvoted.has(node) && failoverTimeout !== undefined) throw new InMinority(node.name);
     if (gap !== undefined) this.#rules.reportMinority?.(gap);
   }
 

@@ -204,8 +204,6 @@ function configOrigin(flags: SettingsFlags, env: Environment): string {
 export interface ProcessContext extends PasswordInputs {
   /** Prints a line on stderr. */
   readonly warn: (line: string) => void;
-  /** Present if the command only reads. A change that was made must not end as a failure. */
-  readonly reportGap?: ReportGap | undefined;
   /** Without these, a member that hangs is skipped only after its share of the timeout. */
   readonly watch?: WatchRules | undefined;
   /** Aborted by Ctrl-C: ends every request and every remote command. */

@@ -120,6 +120,16 @@ test.each<[World, string]>([
   expect(requests.filter((one) => one.includes('PUT'))).toEqual([`${host} PUT users/new`]);
 });
 
+test('a write does not leave the member that its guards have read from', async () => {
+  const frozen: string[] = [];
+  const { cluster, users, requests } = await open({ frozen });
+  await within(100, users());
+  frozen.push('a');
+  await vi.advanceTimersByTimeAsync(2000);
+  await expect(within(15_000, cluster.api.request('PUT', path`users/new`))).rejects.toThrow('rabbit@a');
+  expect(requests.filter((one) => one.includes('PUT'))).toEqual([]);
+});
+
 test.each([true, false])('a read leaves the minority (dropped: %s)', async (isDropped) => {
   const { users, warnings, gaps } = await open({ cutOff: 'a', isDropped });
   expect(await within(isDropped ? 100 : 5000, users())).toEqual([{ name: 'from b' }]);

@@ -51,7 +51,10 @@ export const flowChecks = ['dropped', 'unconsumed', 'unaccounted', 'full', ...st
  */
 export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
   const unelected = firstNode(snapshot, 'leaders', async ({ node, name }) => {
-    const queues = ((await withoutElectedLeader({ node, name })) ?? []).filter(inScope(snapshot));
+    const queues = ((await withoutElectedLeader({ node, name })) ?? []).filter(
+      // A Raft group of the broker has no virtual host.
+      (queue) => queue.vhost === '' || inScope(snapshot)(queue),
+    );
     return queues.length === 0 ? [] : [leaderlessFinding(queues)];
   });
   const all = mergeOutcomes(await Promise.all([checkListedQueues(snapshot), unelected]));

@@ -3,18 +3,18 @@
 import type { Queue } from '../../api/queues.js';
 import { collectItems, type Items } from '../../async/items.js';
 import type { Settings } from '../../config/settings.js';
-import { asUnknown } from '../../errors.js';
+import { asUnknown, TimedOut, Unavailable } from '../../errors.js';
 import type { ToolNode } from '../../queues/ask-queues.js';
 import { askConsumerCounts } from '../../queues/consumer-counts.js';
 import type { Context } from '../context.js';
 import { hasOnlyOneUrl } from '../http-alone.js';
 import { invokedTool } from '../program.js';
 
-type AskingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'note'>;
+type AskingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'note' | 'reportGap'>;
 
 /** Returns the current counts of these queues, in one call of a node. Undefined if no node can be asked. */
 export async function currentConsumers(
-  { cluster, settings, note }: AskingContext,
+  { cluster, settings, note, reportGap }: AskingContext,
   queues: readonly Queue[],
 ): Promise<readonly (number | undefined)[] | undefined> {
   if (queues.length === 0 || !mayReachNode(settings)) return undefined;
@@ -24,7 +24,10 @@ export async function currentConsumers(
   const tool: ToolNode['tool'] = (name, words, options) => node.tool(name, words, { ...options, deadline });
   return askConsumerCounts({ name: node.name, tool }, queues).catch((error: Error) => {
     asUnknown(error);
-    note(`Warning: a consumer that has just subscribed may not be counted: ${error.message}`);
+    const problem = `a consumer that has just subscribed may not be counted: ${error.message}`;
+    // Without a working login on the machine, the statistics are all that there is.
+    if (error instanceof TimedOut) reportGap(new Unavailable(problem));
+    else note(`Warning: ${problem}`);
     return undefined;
   });
 }

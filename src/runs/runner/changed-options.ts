@@ -35,7 +35,7 @@ export const changedOptionsOf = (flags: OperationFlags & Programs, takeOver: boo
 /** Returns the given options that have no effect on `resume` or `abort`, such as `--soak`. */
 export function ignoredOnResume({ resumeReads = [] }: OperationSpec, given: readonly string[]): readonly string[] {
   const read = ['state-timeout', 'accept', 'take-over', 'detailed-exit-codes', 'progress', ...resumeReads];
-  if (given.includes('take-over')) read.push(...programOptions);
+  if (given.includes('take-over')) read.push(...programOptions, 'hook-on', 'commands-on');
   return given.filter((name) => !read.includes(name) && !name.startsWith('allow-')).map((name) => `--${name}`);
 }
 
