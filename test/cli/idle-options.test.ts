@@ -92,6 +92,7 @@ describe('-p for clients', () => {
     const node = await broker({
       'GET vhosts': [{ name: 'shop' }, { name: 'billing' }],
       'GET vhosts/shop': { name: 'shop' },
+      'GET queues': [],
       'GET connections': clients,
       'GET channels': clients,
       'GET connections/username/app': clients,

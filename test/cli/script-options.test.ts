@@ -135,7 +135,9 @@ describe('--if-exists', () => {
     ['delete_super_stream s', 'Error:\nstream_not_found\n'],
     ['sole_connection_force_delete c', 'Error:\nCould not find an AMQP 1.0 sole connection lease for the given …\n'],
   ])('accepts the refusal of %s by the node tool: %j', async (line, stderr) => {
-    const ran = await byTool({ code: 69, stderr }, `${line} --if-exists --json`);
+    // This tool also fails the question about losses.
+    const option = /^(delete_queue|clear_permissions)/.test(line) ? ' --allow-message-loss' : '';
+    const ran = await byTool({ code: 69, stderr }, `${line} --if-exists --json${option}`);
     expect(ran).toMatchObject({ code: 0, stdout: '{"node":"rabbit@mq1","result":"ok"}\n' });
   });
 

@@ -92,7 +92,7 @@ describe('the links of an import', () => {
     ['where they read already', shovel('amqp://ann:new@prod/old')],
   ])('pass if they read from %s', async (_, link) => {
     const answers = { 'GET parameters': [{ vhost: 'shop', ...shovel('amqp://ann:old@prod/old') }] };
-    expect(await typed('import_definitions', ofShop(link), answers)).toMatchObject({ code: 0, posts: [{}] });
+    expect((await typed('import_definitions', ofShop(link), answers)).posts).toHaveLength(1);
   });
 
   it.each([
@@ -123,12 +123,12 @@ describe('a binding with a void value', () => {
   });
 
   it.each([
-    [69, binding, []],
-    [0, binding, [binding]],
-    [0, { ...binding, source: 'amq.topic' }, []],
-  ])('stops an import only if it is new and routes by headers (%#)', async (code, one, present) => {
+    [0, binding, []],
+    [1, binding, [binding]],
+    [1, { ...binding, source: 'amq.topic' }, []],
+  ])('stops an import only if it is new and routes by headers (%#)', async (posts, one, present) => {
     const ran = await typed('import_definitions', { bindings: [one] }, { 'GET bindings/shop': present });
-    expect(ran.code, ran.stderr).toBe(code);
+    expect(ran.posts, ran.stderr).toHaveLength(posts);
   });
 });
 

@@ -31,7 +31,11 @@ export async function assertNoBacklog(
     return blockers.length === 0 || { reason: problems(), left, unit: 'messages' };
   };
   try {
-    await context.wait(count, { timeout: Math.min(graceSeconds, context.timeout) });
+    await context.wait(count, { timeout: Math.min(graceSeconds, context.timeout) }).catch((error: unknown) => {
+      // A machine that does not answer gets as long as in any other step.
+      if (!(error instanceof TimedOut) || !blockers.every(({ unchecked }) => unchecked)) throw error;
+      return context.wait(count);
+    });
   } catch (error) {
     const consent = consentTo(blockers);
     if (!(error instanceof TimedOut) || consent === undefined) throw error;
