@@ -91,5 +91,5 @@ test('the statistics stand in if sudo does not allow eval', async () => {
   expect(await sideEffects(nodeWith([refusal], { ...administrator, 'GET queues': queues }))).toMatchObject([
     { object: 'queue "jobs" in virtual host "/"', effect: 'loses 7 messages, because the queue is not durable' },
   ]);
-  await expect(sideEffects(nodeWith([refusal]))).rejects.toBe(refusal);
+  expect(await sideEffects(nodeWith([refusal]))).toMatchObject([{ effect: `cannot be counted: ${refusal.message}` }]);
 });

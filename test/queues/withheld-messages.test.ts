@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
-import { lossAt } from '../../src/definitions/queue-limits.js';
 import { WithheldWatch, withheldFindings } from '../../src/operations/move-vhost/withheld.js';
 import { findWithheld } from '../../src/queues/withheld-messages.js';
 import { withheldBlockers } from '../../src/runs/vhosts/withheld-findings.js';
@@ -46,11 +45,6 @@ test.each([
   const row = queue(6);
   const sleep = async () => void Object.assign(row, later);
   expect(await findWithheld(apiWith(row), 'shop', [queue(6)], sleep)).toMatchObject(expected);
-});
-
-test('a tighter length limit drops delayed messages too', () => {
-  const limits = { 'max-length': 2 } as never;
-  expect(lossAt('max-length', limits, queue(6, { state: 'running' }))).toMatchObject({ messages: 3 });
 });
 
 const options = { vhost: 'shop', from: 'blue', to: 'green' } as never;

@@ -166,7 +166,6 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
     let ran = await type('');
     // --yes changes nothing for a command that has succeeded without it.
     if (ran.code !== 0 && !line.includes('--yes')) ran = await type(' --yes');
-    if (/ drain-node rabbit/.test(line)) await toolSays(host(2), 'revive');
     if (/ shrink /.test(line)) await operator.run('grow', host(3).node, 'all');
     if (/set_disk_free_limit/.test(line)) await toolSays(host(1), 'set_disk_free_limit', '50MB');
     if (/suspend_listeners| drain$/.test(line)) return;
