@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Queue } from '../../src/api/queues.js';
+import { judgePolicyWrites } from '../../src/definitions/policy-losses.js';
 import { WithheldWatch, withheldFindings } from '../../src/operations/move-vhost/withheld.js';
 import { findWithheld } from '../../src/queues/withheld-messages.js';
 import { withheldBlockers } from '../../src/runs/vhosts/withheld-findings.js';
@@ -45,6 +46,18 @@ test.each([
   const row = queue(6);
   const sleep = async () => void Object.assign(row, later);
   expect(await findWithheld(apiWith(row), 'shop', [queue(6)], sleep)).toMatchObject(expected);
+});
+
+test('a tighter length limit drops delayed messages too', async () => {
+  const listed = [queue(6, { state: 'running' })];
+  const api = fakeApi({ 'GET policies/shop': [], 'GET operator-policies/shop': [], 'GET queues/shop': listed });
+  const policy = { pattern: '', definition: { 'max-length': 2 } };
+  const { losses } = await judgePolicyWrites(
+    api,
+    [{ kind: 'policies', vhost: 'shop', name: 'short', policy }],
+    '4.4.2',
+  );
+  expect(losses).toMatchObject([{ messages: 3 }]);
 });
 
 const options = { vhost: 'shop', from: 'blue', to: 'green' } as never;
