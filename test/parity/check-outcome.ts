@@ -46,11 +46,12 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
 }
 
 /**
- * Returns the wanted and the actual output. Except through a link, a list of a missing virtual host fails, and quorum
- * queues have a size.
+ * Returns the wanted and the actual output. Except through a link, a list of a missing virtual host fails, quorum
+ * queues have a size, and CSV guards formulas.
  */
 function underOwnName(row: Row, { tool, ours }: Outcome): readonly [string, string] {
   const command = commandOf(row);
+  if (row.argv.includes('csv')) ours = withoutFormulaGuards(ours);
   if (command.startsWith('list_') && row.argv.some((word) => ['no such vhost', 'nowhere'].includes(word))) {
     const isReplaced = tool.answer.code === 0 || command === 'list_policies_that_match';
     return [isReplaced ? tool.printed.replace(/^exit \d+/, 'exit 65') : tool.printed, ours.printed];
@@ -59,6 +60,11 @@ function underOwnName(row: Row, { tool, ours }: Outcome): readonly [string, stri
   if (sizes.length === 0) return [tool.printed, ours.printed];
   const mask = { ...row.mask, columns: [...(row.mask?.columns ?? []), ...sizes], emptyToo: true } as const;
   return [comparable(tool.answer, { ...row, mask }), comparable(ours.answer, { ...row, mask })];
+}
+
+function withoutFormulaGuards(side: Outcome['ours']): Outcome['ours'] {
+  const plain = (text: string) => text.replaceAll(/(?<=^|,)"'(?=[-=+@])/gm, '"');
+  return { ...side, printed: plain(side.printed), answer: { ...side.answer, stdout: plain(side.answer.stdout) } };
 }
 
 /**

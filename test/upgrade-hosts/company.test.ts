@@ -116,7 +116,9 @@ describe.skipIf(lacking)(title, { timeout: 3_600_000 }, () => {
   test('stage 5: the nodes restart once more', async () => {
     await expectWorkingApplications();
     await awaitUnblocked(`rolling-restart plan ${risk}`);
-    expect(await type('rolling-restart plan', 69)).toMatch(/1 blocker:\n +✗ dead-letters: .*orders\.retry in shop/s);
+    expect(await type('rolling-restart plan', 69)).toMatch(
+      /1 blocker:[^\n]*\n +✗ dead-letters: .*orders\.retry in shop/s,
+    );
     await whileServing(gapLimit, () => type(`rolling-restart --yes ${risk}`));
   });
 

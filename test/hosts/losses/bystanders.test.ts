@@ -125,10 +125,10 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
   afterAll(() => operator?.leave());
 
   /** Counts without taking a message. The first message of `full` shows whether a newer one has pushed it out. */
-  const stock = (vhost: string) =>
+  const stock = (vhost: string, bystanders: readonly Bystander[]) =>
     onChannel(1, vhost, async (channel) => {
       const counts: Record<string, unknown> = {};
-      for (const { name } of [...[1, 2, 3].flatMap(classics), ...shared].filter(({ name }) => name !== 'stream'))
+      for (const { name } of bystanders.filter(({ name }) => name !== 'stream'))
         counts[name] = (await channel.checkQueue(name)).messageCount;
       const full = await Promise.all([1, 2, 3, 4, 5].map(() => channel.get('full')));
       counts.old = full.filter((message) => message && String(message.content) === 'old').length;
@@ -139,10 +139,6 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
       });
       return counts;
     });
-  const whole = {
-    ...Object.fromEntries([...[1, 2, 3].flatMap(classics), ...shared].map(({ name, count }) => [name, count])),
-    ...{ stream: undefined, old: 5 },
-  };
 
   /** Hosts and remote addresses become those of the lab. */
   const forLab = (line: string): string =>
@@ -170,8 +166,17 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
     if (/set_disk_free_limit/.test(line)) await toolSays(host(1), 'set_disk_free_limit', '50MB');
     if (/suspend_listeners| drain$/.test(line)) return;
     const said = `exit code ${ran.code}\n${ran.stdout}${ran.stderr}`;
-    for (const vhost of line.includes('delete_vhost') ? ['/'] : vhosts)
-      await expect.poll(() => stock(vhost), { message: said, timeout: 60_000, interval: 500 }).toEqual(whole);
+    // The last two commands name the virtual host shop and the second node.
+    const bystanders = [...(line.includes('join_cluster') ? [1, 3] : [1, 2, 3]).flatMap(classics), ...shared];
+    const whole = {
+      ...Object.fromEntries(bystanders.map(({ name, count }) => [name, count])),
+      stream: undefined,
+      old: 5,
+    };
+    for (const vhost of /delete_vhost|join_cluster/.test(line) ? ['/'] : vhosts)
+      await expect
+        .poll(() => stock(vhost, bystanders), { message: said, timeout: 60_000, interval: 500 })
+        .toEqual(whole);
     if (refused.test(line)) expect([ran.code, said]).toEqual([69, expect.stringContaining('--allow-message-loss')]);
   });
 });

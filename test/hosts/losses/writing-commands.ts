@@ -25,12 +25,12 @@ export const writers = words(`
   refresh_trust_store trace_on trace_off close_connection close_all_connections close_all_user_connections
   suspend_listeners resume_listeners drain revive drain-node
   restart-node rolling-restart rolling-upgrade repair-node stop-node start-node stop-cluster start-cluster
-  stop_app stop shutdown start_app reset force_reset join_cluster change_cluster_node_type rename_cluster_node
+  stop_app stop shutdown start_app reset force_reset change_cluster_node_type rename_cluster_node
   update_cluster_nodes force_boot force_standalone_khepri_boot forget_cluster_node add-node create-cluster replace-node
   remove-node
   purge_queue clear_password clear_policy clear_operator_policy clear_global_parameter clear_parameter clear_user_limits
   clear_vhost_limits clear_topic_permissions clear_permissions delete_shovel delete_super_stream delete-sharded-queue
-  delete_binding delete_queue delete_exchange delete_user delete_vhost`);
+  delete_binding delete_queue delete_exchange delete_user delete_vhost join_cluster`);
 
 /** Commands that change no cluster, although they declare neither `onlyReads` nor `repeatable`. */
 export const readers = words(`
