@@ -23,7 +23,7 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
     'All its clients are disconnected, and its messages cannot be brought back. On a terminal, the command shows the queues that have messages and asks; --dry-run only shows them. `export_definitions` saves the definitions. A virtual host is not deleted while a node with one of its queues is away.';
   static override readonly tool = 'rabbitmqctl';
   static override takesPattern = true;
-  static override needs: Needs = { via: 'http', tag: 'administrator' };
+  static override needs: Needs = { via: 'http', tag: 'administrator', readsFirst: true };
   static override hasData = false;
   static override risky = true;
   static override args = { vhost: optional(text('name of the virtual host')) };

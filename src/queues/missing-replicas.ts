@@ -18,7 +18,7 @@ export async function replicasLeftBehind(
 ): Promise<readonly Loss[]> {
   const replicated = queues.filter(({ type }) => type === 'quorum' || type === 'stream');
   if (replicated.length === 0) return [];
-  const away = await readAway(api);
+  const away = await readAway(api).catch(asUnknown);
   if (away?.length === 0) return [];
   const names = new Set(replicated.map(({ name }) => name));
   // Before 3.13, only the statistics have the replicas.
@@ -61,8 +61,8 @@ export function copyLeftBehind(vhost: string, name: string, nodes: readonly stri
   ];
 }
 
-/** The members that are down or in another partition. Undefined without the tag monitoring, or without an answer. */
+/** The members that are down or in another partition. Needs the tag monitoring. Throws API errors. */
 async function readAway(api: ManagementApi): Promise<readonly string[] | undefined> {
-  const view = await readMemberView(api, { deadline: 30_000 }).catch(asUnknown);
+  const view = await readMemberView(api, { deadline: 30_000 });
   return view && [...view.missing, ...(view.split ?? [])];
 }

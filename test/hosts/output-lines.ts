@@ -68,7 +68,7 @@ export const outputLines: readonly OutputLine[] = [
     delete_exchange --pattern ring --dry-run; delete_binding --source ring --pattern . --dry-run
     delete_queue --pattern . --dry-run; purge_queue --pattern ^quorum --dry-run; delete_vhost --pattern . --dry-run
     generate keepalived --address 192.0.2.9 --interface eth0 --local 192.0.2.1 --peer 192.0.2.2
-    update_policy --pattern . --priority 77 --dry-run
+    update_policy --pattern . --priority 77 --dry-run --allow-message-loss
     export_definitions -; rebalance-leaders plan; rebalance-leaders --yes; rolling-restart status
     migrate-queues status; repair-node plan NODE; move-messages status; change-queue status
     move-vhost status

@@ -191,6 +191,8 @@ function describeOutput(lab: () => Lab, version: string): void {
 /** Lists the values that HTTP knows and the node tool gives differently. Lists may have any order. */
 function differences(http: unknown, tool: unknown, path = ''): readonly string[] {
   if (http === null || tool === undefined) return [];
+  // Only HTTP has the size of a quorum queue.
+  if (tool === null && path.startsWith('.message_bytes')) return [];
   if (Array.isArray(http) && Array.isArray(tool) && http.length === tool.length)
     return http.flatMap(
       (row) =>
