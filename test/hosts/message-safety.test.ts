@@ -78,6 +78,7 @@ withLab('trixie', 'commands that could lose messages or show secrets', (lab) => 
         { input },
         'import_definitions',
         '--print-stacktrace',
+        '--allow-message-loss',
       );
       expect([code, stderr]).toEqual([69, expect.stringContaining('refused')]);
       expect(stdout + stderr).not.toContain('HUSH');
