@@ -120,7 +120,8 @@ describe('--if-exists', () => {
     [401, 77],
     [500, 69],
   ])('does not hide HTTP %i', async (status, code) => {
-    expect((await overHttp({ 'DELETE vhosts/v': status }, 'delete_vhost v --if-exists')).code).toBe(code);
+    const answers = { 'GET nodes': [{ name: 'rabbit@mq1', running: true }], 'DELETE vhosts/v': status };
+    expect((await overHttp(answers, 'delete_vhost v --if-exists')).code).toBe(code);
   });
 
   it('does not take a wrong path prefix for an absent object', async () => {
