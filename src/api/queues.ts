@@ -125,7 +125,7 @@ export async function* queueItemsWithDown(
 
 /**
  * With Mnesia, a queue that no node has started since the cluster's boot is only in the list with totals. One queue that
- * hangs blocks that list, so this gives up after 5 s and returns none.
+ * hangs blocks that list, so this throws TimedOut after 5 s.
  */
 export async function listDownQueues(
   api: ManagementApi,
@@ -134,13 +134,8 @@ export async function listDownQueues(
 ): Promise<readonly Queue[]> {
   const wanted = columnList([...new Set(['vhost', 'name', 'state', ...columns])]);
   const query = { columns: wanted, disable_stats: true, enable_queue_totals: true };
-  try {
-    const queues = expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline: 5000 }));
-    return queues.filter(({ state }) => state === 'down');
-  } catch (error) {
-    if (!(error instanceof TimedOut)) throw error;
-    return [];
-  }
+  const queues = expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline: 5000 }));
+  return queues.filter(({ state }) => state === 'down');
 }
 
 /** Streaming version of `listQueues`, with the placement that the statistics report. */

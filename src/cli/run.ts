@@ -271,7 +271,7 @@ export class Run {
     terminal.note(toolNotice(command.tool, reason));
     const first = node ?? (await (httpError instanceof NotOverHttp ? this.#wellMember() : cluster.answering()));
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
-    const candidates = [...new Set([first, ...others])];
+    const candidates = [...new Set([first, ...others.filter((other) => !cluster.isCutOff?.(other))])];
     const failures: NodeToolFailure[] = [];
     for (const [index, candidate] of candidates.entries()) {
       const answer = this.#instance(node, candidate).fallback();

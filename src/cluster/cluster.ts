@@ -73,6 +73,8 @@ export interface Cluster {
   watched?(node: Node, api: ManagementApi): ManagementApi;
   /** Like `answering`, for an answer that does not come through `api`. First makes sure that the member is well. */
   chooseMember?(): Promise<Node>;
+  /** True if an earlier request has found the node cut off from the majority. */
+  isCutOff?(node: Node): boolean;
   /** True until `create-cluster --install` has set up the first node. Until then there is no API and no lock. */
   awaitsInstall?: boolean;
   /** The locks by parameter, as the journal shows them. Present if a run has left the only node down. */

@@ -42,6 +42,11 @@ export class MemberWatch {
     return this.#known !== undefined;
   }
 
+  /** True if the node was found cut off, beside a majority that answers. */
+  isOutvoted(node: Node): boolean {
+    return this.#outvoted.has(node);
+  }
+
   /** Returns `api`, which belongs to `node`, under this watch. */
   watched(node: Node, api: ManagementApi): ManagementApi {
     const watched = aroundRequests(api, async (method, send, _isStreamed, target, options = {}) => {

@@ -101,6 +101,10 @@ class ConfiguredCluster implements Cluster {
     return this.#watch?.watched(node, api) ?? api;
   }
 
+  isCutOff(node: Node): boolean {
+    return this.#watch?.isOutvoted(node) === true;
+  }
+
   async chooseMember(): Promise<Node> {
     if (this.#watch === undefined || Math.max(this.nodes.length, this.listedNames.length) < 2) return this.answering();
     const isWell = await getCurrentUser(this.#failover ?? this.watched(this.#target, this.#target.address)).catch(

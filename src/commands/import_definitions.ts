@@ -100,10 +100,11 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
     const { api } = cluster;
-    if (placed?.vhost !== undefined && !(parsed instanceof JsonSyntaxError)) {
-      const keptType = await describeKeptQueueType(api, parsed, placed.vhost);
-      if (keptType !== undefined) note(`Warning: ${keptType}`);
-    }
+    const keptType =
+      placed?.vhost === undefined || parsed instanceof JsonSyntaxError
+        ? undefined
+        : await describeKeptQueueType(api, parsed, placed.vhost);
+    if (keptType !== undefined) note(`Warning: ${keptType}`);
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
     await this.context.acceptSideEffects(async () => (placed ? this.losses(placed) : unreadPolicies(rabbitmq)));
     if (flags['dry-run'] && placed !== undefined) {
@@ -114,6 +115,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         version: rabbitmq,
         json: outputFormat !== 'text',
         verify: this.isStrict,
+        keepsQueueType: keptType !== undefined,
         stale: await pruning?.findStaleBindings(api, placed.objects),
       });
     }

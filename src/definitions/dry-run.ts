@@ -24,6 +24,8 @@ interface DryRunImportOptions {
   readonly json: boolean;
   /** Also exit with 69 if an object would be missing or differ from the file after the import. */
   readonly verify: boolean;
+  /** The virtual host would keep another default queue type than the file has. */
+  readonly keepsQueueType?: boolean;
   /** With --prune-bindings. */
   readonly stale?: StaleBindings | undefined;
 }
@@ -37,7 +39,7 @@ const maxFormattedLines = 50_000;
 export async function dryRunImport(
   api: ManagementApi,
   { objects, vhost }: PlacedDefinitions,
-  { signal, version, json, verify, stale }: DryRunImportOptions,
+  { signal, version, json, verify, keepsQueueType, stale }: DryRunImportOptions,
 ): Promise<Result> {
   const [current, broker] = await Promise.all([fetchImportTarget(api, objects, { signal }), fetchBroker(api, version)]);
   if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
@@ -50,7 +52,7 @@ export async function dryRunImport(
   const report = { ...preview, ...obstacles, stale, stays, left: stays.length };
   const fails =
     report.refused.length + (stale?.spared.length ?? 0) > 0 ||
-    (verify && report.kept.length + report.skipped.length > 0);
+    (verify && (keepsQueueType === true || report.kept.length + report.skipped.length > 0));
   if (!fails && objects.size - report.same <= maxFormattedLines) {
     if (!json) return { kind: 'value', value: [...dryRunLines(report)].join('').trimEnd() };
     const members = Object.entries(dryRunJson(report)).map(([key, member]) => [

@@ -4,7 +4,8 @@ import { cheapestQuery, definitionColumns, listDownQueues, listQueueRecords, typ
 import { expectList } from '../api/shapes.js';
 import { existingQueues, hasQueueTotals } from '../api/unlisted-queues.js';
 import type { Items } from '../async/items.js';
-import { asUnknown } from '../errors.js';
+import { healthAdvice } from '../cluster/sick-errors.js';
+import { asUnknown, TimedOut, Unavailable } from '../errors.js';
 
 interface Listing {
   readonly vhost: string;
@@ -33,7 +34,7 @@ async function otherList(api: ManagementApi, { vhost, fields, asTool }: Listing)
   const query = cheapestQuery(fields);
   if (!asTool && query?.disable_stats && (await hasQueueTotals(api)))
     return (await existingQueues(api, vhost)).map((queue) => ({ ...queue, state: 'down' }));
-  if (!query?.enable_queue_totals) return (await isEveryNodeUp(api)) ? [] : listDownQueues(api, vhost, fields);
+  if (!query?.enable_queue_totals) return unstartedQueues(api, vhost, fields);
   if (asTool) return [];
   // Like the node tool, a list with totals has only the queues that answer.
   const defined = fields.filter((field) => definitionColumns.has(field) && !['vhost', 'name'].includes(field));
@@ -43,9 +44,16 @@ async function otherList(api: ManagementApi, { vhost, fields, asTool }: Listing)
   );
 }
 
-/** False also for a user who may not list the nodes. */
-async function isEveryNodeUp(api: ManagementApi): Promise<boolean> {
+async function unstartedQueues(api: ManagementApi, vhost: string, fields: readonly string[]) {
   const query = { columns: 'name,running', disable_stats: true };
+  // A user without the tag monitoring may not list the nodes.
   const nodes = await api.request('GET', path`nodes`, { query }).catch(asUnknown);
-  return nodes !== undefined && expectList<ClusterNode>(api, nodes).every(({ running }) => running);
+  const down = nodes === undefined ? undefined : expectList<ClusterNode>(api, nodes).filter(({ running }) => !running);
+  if (down?.length === 0) return [];
+  return listDownQueues(api, vhost, fields).catch((cause: unknown) => {
+    if (!(cause instanceof TimedOut)) throw cause;
+    if (down === undefined) return [];
+    const problem = `the list may lack the queues of ${down.map(({ name }) => name).join(', ')}, because a queue does not answer`;
+    throw new Unavailable(problem, { hint: healthAdvice(), cause });
+  });
 }
