@@ -2,7 +2,7 @@
 // `-- --hosts 1 --messages 2000 --queues 3 --length 100` for a short run. Needs an otherwise idle machine.
 import { parseArgs } from 'node:util';
 import type { Queue } from '../../src/api/queues.js';
-import { localUri } from '../../src/operations/migrate-queues/move.js';
+import { localUri } from '../../src/runs/migration/move.js';
 import { enablePlugins, Scene } from '../hosts/migration/scene.js';
 import { findLab, upLab } from '../lab/lab.js';
 import { until } from '../lab/until.js';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { migrationParameter } from '../../src/operations/migrate-queues/plan/record.js';
+import { migrationParameter } from '../../src/runs/migration/plan/record.js';
 import { json } from '../api/servers.js';
 import { type Answer, type Broker, broker, refuse } from './broker.js';
 import { run, World, type WorldOptions } from './world.js';

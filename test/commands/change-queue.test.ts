@@ -6,8 +6,8 @@ import { settingFlags } from '../../src/cli/flags/settings.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import { planChange } from '../../src/operations/change-queue/plan.js';
 import { changeQueueSpec } from '../../src/operations/change-queue/spec.js';
-import { parameterValue, parseMigration } from '../../src/operations/migrate-queues/plan/record.js';
 import { changeQueueCommand, refusedArgument } from '../../src/queues/rules/arguments.js';
+import { parameterValue, parseMigration } from '../../src/runs/migration/plan/record.js';
 import { run } from '../cli/world.js';
 
 it.each([

@@ -5,17 +5,13 @@ import { withPrefetchWays } from '../../src/checks/preflight/global-prefetch.js'
 import { toStored } from '../../src/checks/preflight/verdict.js';
 import plan from '../../src/commands/migrate-queues/plan.js';
 import { Unavailable } from '../../src/errors.js';
-import { withChoices } from '../../src/operations/migrate-queues/plan/choices.js';
-import { planFromSurvey } from '../../src/operations/migrate-queues/plan/migration-plan.js';
-import { migrationText } from '../../src/operations/migrate-queues/plan/report.js';
-import { measureSpeed, referenceSpeed } from '../../src/operations/migrate-queues/plan/speed.js';
-import {
-  type MigrationSurvey,
-  parseSettings,
-  type VhostSurvey,
-} from '../../src/operations/migrate-queues/plan/survey.js';
-import type { Selection } from '../../src/operations/migrate-queues/plan/vhost-plan.js';
 import type { RoutingExchange } from '../../src/queues/rules/routes.js';
+import { withChoices } from '../../src/runs/migration/plan/choices.js';
+import { planFromSurvey } from '../../src/runs/migration/plan/migration-plan.js';
+import { migrationText } from '../../src/runs/migration/plan/report.js';
+import { measureSpeed, referenceSpeed } from '../../src/runs/migration/plan/speed.js';
+import { type MigrationSurvey, parseSettings, type VhostSurvey } from '../../src/runs/migration/plan/survey.js';
+import type { Selection } from '../../src/runs/migration/plan/vhost-plan.js';
 import { fakeApi, instanceOf } from './fakes.js';
 
 const orders: Queue = { name: 'orders', durable: true, messages: 10, message_bytes: 1000 };

@@ -8,13 +8,13 @@ import history from '../../src/commands/migrate-queues/history.js';
 import resume from '../../src/commands/migrate-queues/resume.js';
 import start from '../../src/commands/migrate-queues/run.js';
 import status from '../../src/commands/migrate-queues/status.js';
-import { localUri, progressText } from '../../src/operations/migrate-queues/move.js';
+import { localUri, progressText } from '../../src/runs/migration/move.js';
 import {
   type Migration,
   migrationParameter,
   parameterValue,
   readMigrations,
-} from '../../src/operations/migrate-queues/plan/record.js';
+} from '../../src/runs/migration/plan/record.js';
 import { entersWithoutConnection, localVhostOf, withPause } from '../../src/runs/vhosts/link-uris.js';
 import { run } from '../cli/world.js';
 import { seeded, textOf } from '../helpers/properties.js';

@@ -1,11 +1,11 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listQueues } from '../../src/api/queues.js';
-import type { VhostPlan } from '../../src/operations/migrate-queues/plan/vhost-plan.js';
 import { policyMismatches } from '../../src/queues/quorum/convert.js';
 import { reassignPolicies } from '../../src/queues/quorum/policies.js';
 import { declarations, redeclarationOutcome } from '../../src/queues/quorum/redeclaration.js';
 import { convertSettings, droppableFeatures, foreignKeys, type Settings } from '../../src/queues/quorum/settings.js';
+import type { VhostPlan } from '../../src/runs/migration/plan/vhost-plan.js';
 import { hasFeature } from '../../src/versions/capabilities.js';
 import { findRefusals } from '../../src/versions/refusals/refusals.js';
 import { api } from '../api/servers.js';

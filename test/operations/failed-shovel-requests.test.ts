@@ -2,9 +2,9 @@
 
 import { expect, test, vi } from 'vitest';
 import { CheckFailed, NotFound, Unavailable } from '../../src/errors.js';
-import { moveMessages as moveQueues } from '../../src/operations/migrate-queues/move.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';
-import { lockedOut } from './migration-scene.js';
+import { moveMessages as moveQueues } from '../../src/runs/migration/move.js';
+import { lockedOut } from '../runs/migration/migration-scene.js';
 import { MoveScene } from './move-scene.js';
 
 const serverError = () => Object.assign(new Unavailable('HTTP 500'), { why: 'server' });

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Message } from '../../src/amqp/message.js';
-import { temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
 import { type OriginFacts, originOf, routerOf } from '../../src/operations/move-messages/origins.js';
 import type { QueueFacts } from '../../src/queues/rules/queue-facts.js';
+import { temporaryName } from '../../src/runs/migration/plan/record.js';
 import { seeded } from '../helpers/properties.js';
 
 const queue = (name: string, next?: string, messageTtl = Number.POSITIVE_INFINITY): [string, QueueFacts] => [

@@ -2,13 +2,13 @@ import { expect, it } from 'vitest';
 import type { RequestOptions } from '../../src/api/management-api.js';
 import type { Queue } from '../../src/api/queues.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import { migrationParameter, parameterValue, temporaryName } from '../../src/operations/migrate-queues/plan/record.js';
-import { takeMigrationSurvey } from '../../src/operations/migrate-queues/plan/survey.js';
-import { migrationStatus } from '../../src/operations/migrate-queues/status.js';
 import { deleteShards, readReferences } from '../../src/operations/sharded-queue/topology.js';
 import type { Engine } from '../../src/runs/engine/engine.js';
+import { migrationParameter, parameterValue, temporaryName } from '../../src/runs/migration/plan/record.js';
+import { takeMigrationSurvey } from '../../src/runs/migration/plan/survey.js';
+import { migrationStatus } from '../../src/runs/migration/status.js';
 import { fakeApi } from '../commands/fakes.js';
-import { clusterOf, lockedOut } from './migration-scene.js';
+import { clusterOf, lockedOut } from '../runs/migration/migration-scene.js';
 
 /** The list with counts omits a queue while it restarts. */
 const restarting =

@@ -18,10 +18,10 @@ vi.mock('../../src/machines/packages/package-systems.js', async (original) => ({
   ...(await original<object>()),
   availableVersions: (await import('./upgrade-via/way-scene.js')).offeredVersions,
 }));
-vi.mock('../../src/operations/migrate-queues/procedure.js', async () => ({
+vi.mock('../../src/runs/migration/procedure.js', async () => ({
   migrateQueues: (await import('./upgrade-via/way-scene.js')).simulatedMigration,
 }));
-vi.mock('../../src/operations/migrate-queues/run-plan.js', async () => ({
+vi.mock('../../src/runs/migration/run-plan.js', async () => ({
   planRun: (await import('./upgrade-via/way-scene.js')).simulatedMigration.plan,
 }));
 

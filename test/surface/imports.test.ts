@@ -142,6 +142,41 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   'text/quote.ts': ['errors.ts'],
 };
 
+/** The entry of each operation that others build on: the only files of its folder that they may import. */
+const entries: Readonly<Record<string, readonly string[]>> = {
+  'add-node': ['options', 'procedure'],
+  'migrate-queues': ['entry', 'spec'],
+  'remove-node': ['procedure'],
+  'rolling-restart': [
+    'spec',
+    'options',
+    'procedure',
+    'checks',
+    'plan',
+    'add-settings',
+    'put-settings',
+    'restart-record',
+    'settings-plan',
+  ],
+  'rolling-upgrade': [
+    'spec',
+    'options',
+    'texts',
+    'procedure',
+    'checks',
+    'plan',
+    'install',
+    'keep-defaults',
+    'keep-retries',
+    'leftover-holds',
+    'review',
+  ],
+  'start-cluster': ['spec'],
+  'stop-cluster': ['texts', 'procedure', 'rollback', 'stop-record'],
+  'upgrade-all-at-once': ['spec', 'lock'],
+  'upgrade-via': ['route'],
+};
+
 /** The files that every folder may import. */
 const forAll = [
   'system/account.ts',
@@ -215,6 +250,23 @@ it('no command imports another', () => {
       .filter(({ target }) => file.startsWith('src/') && target.startsWith('src/commands/'))
       .map(({ target }) => `${file} → ${target}`),
   );
+  expect(broken).toEqual([]);
+});
+
+it('an operation imports only the declared entry of another', () => {
+  const operationOf = (file: string) => /^src\/operations\/([^/]+)\//.exec(file)?.[1];
+  const declared = Object.entries(entries).flatMap(([name, files]) =>
+    files.map((file) => `src/operations/${name}/${file}.ts`),
+  );
+  const broken = [...sources]
+    .filter(([file]) => operationOf(file) !== undefined)
+    .flatMap(([file, imports]) =>
+      imports
+        .filter(
+          ({ target }) => ![undefined, operationOf(file)].includes(operationOf(target)) && !declared.includes(target),
+        )
+        .map(({ target }) => `${file} → ${target}`),
+    );
   expect(broken).toEqual([]);
 });
 

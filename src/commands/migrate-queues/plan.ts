@@ -41,6 +41,6 @@ export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesP
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../../operations/migrate-queues/plan/report.js')).showMigrationPlan(this.context);
+    return (await import('../../runs/migration/plan/report.js')).showMigrationPlan(this.context);
   }
 }

@@ -5,21 +5,21 @@ import type { Override } from '../../cluster/runs/run-options.js';
 import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
+import { clusterVerdicts } from '../../runs/migration/plan/cluster-checks.js';
+import { backlogLifetime } from '../../runs/migration/plan/expiring-backlog.js';
+import { autoDeleteVerdicts, retryWarnings } from '../../runs/migration/plan/migration-plan.js';
+import type { MigrationSurvey, VhostSurvey } from '../../runs/migration/plan/survey.js';
+import { returnsLate, typesOf } from '../../runs/migration/plan/targets.js';
+import { vhostVerdicts } from '../../runs/migration/plan/vhost-checks.js';
+import { hasRelaxedNodes, type PlannedQueue, type VhostPlan } from '../../runs/migration/plan/vhost-plan.js';
+import { exchangeShovelWarning } from '../../runs/migration/plan/window-checks.js';
+import { linkVerdicts } from '../../runs/migration/run-plan.js';
 import { amqp10Blockers } from '../../runs/steps/moved-messages.js';
 import { grouped } from '../../runs/vhosts/bindings.js';
 import { about, allowedBy } from '../../runs/vhosts/findings.js';
 import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { clusterVerdicts } from '../migrate-queues/plan/cluster-checks.js';
-import { backlogLifetime } from '../migrate-queues/plan/expiring-backlog.js';
-import { autoDeleteVerdicts, retryWarnings } from '../migrate-queues/plan/migration-plan.js';
-import type { MigrationSurvey, VhostSurvey } from '../migrate-queues/plan/survey.js';
-import { returnsLate, typesOf } from '../migrate-queues/plan/targets.js';
-import { vhostVerdicts } from '../migrate-queues/plan/vhost-checks.js';
-import { hasRelaxedNodes, type PlannedQueue, type VhostPlan } from '../migrate-queues/plan/vhost-plan.js';
-import { exchangeShovelWarning } from '../migrate-queues/plan/window-checks.js';
-import { linkVerdicts } from '../migrate-queues/run-plan.js';
 
 /** Runs the checks of a migration in place, and those of the new arguments. Throws API errors. */
 export async function changeVerdicts(

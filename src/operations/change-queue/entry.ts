@@ -1,9 +1,9 @@
 import type { Result } from '../../format/result.js';
+import { planOf } from '../../runs/migration/run-plan.js';
 import { parseNamedAction } from '../../runs/options/named-action.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.js';
 import { migrationWithoutLock } from '../migrate-queues/entry.js';
-import { planOf } from '../migrate-queues/run-plan.js';
 import type { ChangeFlags } from './options.js';
 import { changeQueueSpec } from './spec.js';
 

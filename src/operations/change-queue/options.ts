@@ -3,8 +3,8 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { intendedArgument } from '../../queues/rules/arguments.js';
+import type { MigrationRunPlan } from '../../runs/migration/options.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { MigrationRunPlan } from '../migrate-queues/options.js';
 
 /** The command line of `change-queue`. */
 export interface Change {

@@ -3,12 +3,12 @@ import { duration } from '../../format/time-text.js';
 import type { EffectivePolicy } from '../../queues/quorum/convert.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { entranceOf } from '../../queues/rules/entrance.js';
+import { copyLines, lockOutText, messagesText } from '../../runs/migration/plan/report.js';
+import { firstLines } from '../../runs/migration/plan/shorten.js';
+import { haveSameArguments, typesOf, withoutType } from '../../runs/migration/plan/targets.js';
+import type { PlannedQueue, VhostPlan } from '../../runs/migration/plan/vhost-plan.js';
+import { migrationTexts } from '../../runs/migration/texts.js';
 import type { RunTexts } from '../../runs/progress/run-texts.js';
-import { copyLines, lockOutText, messagesText } from '../migrate-queues/plan/report.js';
-import { firstLines } from '../migrate-queues/plan/shorten.js';
-import { haveSameArguments, typesOf, withoutType } from '../migrate-queues/plan/targets.js';
-import type { PlannedQueue, VhostPlan } from '../migrate-queues/plan/vhost-plan.js';
-import { migrationTexts } from '../migrate-queues/texts.js';
 
 export const changeTexts: RunTexts = {
   course: migrationTexts.course,

@@ -4,14 +4,14 @@ import { CheckFailed } from '../../errors.js';
 import type { Result } from '../../format/result.js';
 import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
+import type { MigrationRunPlan } from '../../runs/migration/options.js';
+import { type Migration, readMigration, readMigrations } from '../../runs/migration/plan/record.js';
+import type { Selection } from '../../runs/migration/plan/vhost-plan.js';
+import { planOf } from '../../runs/migration/run-plan.js';
+import { adoptingCommands, awaitsFinish } from '../../runs/migration/status.js';
 import type { Action } from '../../runs/options/operation-flags.js';
 import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.js';
-import type { MigrationRunPlan } from './options.js';
-import { type Migration, readMigration, readMigrations } from './plan/record.js';
-import type { Selection } from './plan/vhost-plan.js';
-import { planOf } from './run-plan.js';
 import { migrateQueuesSpec } from './spec.js';
-import { adoptingCommands, awaitsFinish } from './status.js';
 
 type EngineFlags = 'take-over' | 'detailed-exit-codes';
 

@@ -8,8 +8,8 @@ import type { Cluster } from '../../cluster/cluster.js';
 import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
 import type { QueuesByName } from '../../queues/rules/queue-facts.js';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
+import { temporaryName } from '../../runs/migration/plan/record.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { temporaryName } from '../migrate-queues/plan/record.js';
 import { unfitness } from './checks.js';
 import type { MoveOptions } from './options.js';
 

@@ -15,6 +15,8 @@ import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.
 import { bytesIn } from '../../queues/rules/room.js';
 import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import type { PlanResult } from '../../runs/engine/procedure.js';
+import { missingPlugin } from '../../runs/migration/plan/cluster-checks.js';
+import { readSettings } from '../../runs/migration/plan/survey.js';
 import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
 import { noteAbsent } from '../../runs/steps/one-side.js';
 import { prefetchFor } from '../../runs/steps/shovels.js';
@@ -22,8 +24,6 @@ import { allowedBy } from '../../runs/vhosts/findings.js';
 import { oversizedFindings, sampleBacklogs } from '../../runs/vhosts/oversized-messages.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
-import { missingPlugin } from '../migrate-queues/plan/cluster-checks.js';
-import { readSettings } from '../migrate-queues/plan/survey.js';
 import {
   alarmText,
   blocker,

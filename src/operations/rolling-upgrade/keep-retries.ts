@@ -20,10 +20,10 @@ import {
 import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
 import { policyDefinitionOf, type VhostPolicies } from '../../queues/rules/policy.js';
+import { listEndpoints } from '../../runs/migration/plan/nservicebus.js';
 import type { AddedPolicy } from '../../runs/records/plan.js';
 import { compareVersions, hasFeature } from '../../versions/capabilities.js';
 import { nServiceBus } from '../../versions/nservicebus.js';
-import { listEndpoints } from '../migrate-queues/plan/nservicebus.js';
 
 export interface KeptRetries {
   /** The quorum queues without a delivery limit. */

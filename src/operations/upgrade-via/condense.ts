@@ -1,7 +1,7 @@
 import { toStored, type Verdict } from '../../checks/preflight/verdict.js';
 import { joinQueues } from '../../checks/queue-list.js';
+import { foldWarnings } from '../../runs/migration/plan/shorten.js';
 import type { Plan } from '../../runs/records/plan.js';
-import { foldWarnings } from '../migrate-queues/plan/shorten.js';
 
 /**
  * Makes the text of a way say each warning once, instead of once for each virtual host and node. Without `--details`,

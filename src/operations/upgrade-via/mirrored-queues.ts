@@ -19,13 +19,13 @@ import {
 } from '../../definitions/mirroring-policies.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
+import type { MigrationRunOptions, MigrationRunPlan } from '../../runs/migration/options.js';
+import { unknownVhosts, withChoices } from '../../runs/migration/plan/choices.js';
+import { parseMigration, readMigrations } from '../../runs/migration/plan/record.js';
+import { replacedQueues } from '../../runs/migration/plan/targets.js';
+import { planRun } from '../../runs/migration/run-plan.js';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
 import { commandToType } from '../../text/advice.js';
-import type { MigrationRunOptions, MigrationRunPlan } from '../migrate-queues/options.js';
-import { unknownVhosts, withChoices } from '../migrate-queues/plan/choices.js';
-import { parseMigration, readMigrations } from '../migrate-queues/plan/record.js';
-import { replacedQueues } from '../migrate-queues/plan/targets.js';
-import { planRun } from '../migrate-queues/run-plan.js';
 import { migrationOptions, withVersion } from './part-options.js';
 import { planRelaxedCheck } from './relaxed-check.js';
 

@@ -1,9 +1,9 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
 import type { ConversionChoices, RunOptions } from '../../cluster/runs/run-options.js';
+import type { MigrationRunOptions } from '../../runs/migration/options.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Hop, MigrationStep, RestartStep } from '../../runs/records/way.js';
-import type { MigrationRunOptions } from '../migrate-queues/options.js';
 
 /** The options of a hop's run. Only the last hop may leave feature flags off. */
 export function hopOptions(

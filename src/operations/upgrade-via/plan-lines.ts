@@ -10,9 +10,9 @@ import { duration } from '../../format/time-text.js';
 import { isErlangPackage } from '../../machines/packages/erlang-packages.js';
 import type { PackageChange } from '../../machines/packages/package-manager.js';
 import { highDeliveryLimit } from '../../queues/quorum/settings.js';
+import type { Speed } from '../../runs/migration/plan/speed.js';
 import { type MigrationStep, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { joinFirst } from '../../text/first-few.js';
-import type { Speed } from '../migrate-queues/plan/speed.js';
 import {
   backupAdvice,
   confirmationLine,

@@ -14,6 +14,7 @@ import type { Abort, ClosingWords, ClusterProcedure } from '../../runs/engine/pr
 import { waitUntil } from '../../runs/engine/wait-until.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
+import { remindOfRedeclarations } from '../../runs/migration/watch-clients.js';
 import type { RunResult } from '../../runs/records/event.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
@@ -23,7 +24,6 @@ import { enableFlags } from '../../runs/steps/enable-flags.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
 import { commandToType } from '../../text/advice.js';
-import { remindOfRedeclarations } from '../migrate-queues/watch-clients.js';
 import { longerOutage, routingBlocker } from './mirrored-queues.js';
 import { hopOptions, migrationOptions, restartOptions, withVersion } from './part-options.js';
 import { planWay } from './plan.js';

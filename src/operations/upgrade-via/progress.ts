@@ -8,10 +8,10 @@ import { findMirroringPolicies, type MirroringPolicy } from '../../definitions/m
 import type { RunProgress } from '../../runs/engine/procedure.js';
 import { isPartFinished } from '../../runs/lock/finished-parts.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
+import { readMigration } from '../../runs/migration/plan/record.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
 import { compareVersions } from '../../versions/capabilities.js';
-import { readMigration } from '../migrate-queues/plan/record.js';
 import { hasRelaxedCheck } from './relaxed-check.js';
 import { readRunningVersions } from './route.js';
 

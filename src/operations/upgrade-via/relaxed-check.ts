@@ -8,13 +8,13 @@ import type { RunOptions } from '../../cluster/runs/run-options.js';
 import { asUnknown, CheckFailed } from '../../errors.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import type { Engine } from '../../runs/engine/engine.js';
+import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
+import { readSettings, relaxedCheckIn, relaxedCheckKey } from '../../runs/migration/plan/survey.js';
+import { hasRelaxedNodes } from '../../runs/migration/plan/vhost-plan.js';
 import type { RelaxStep } from '../../runs/records/way.js';
 import { runToolOrThrow } from '../../runs/steps/node-tool.js';
 import { settingFileName } from '../../text/advice.js';
 import { settingsOf } from '../../versions/config-settings.js';
-import { relaxCheck } from '../migrate-queues/plan/client-checks.js';
-import { readSettings, relaxedCheckIn, relaxedCheckKey } from '../migrate-queues/plan/survey.js';
-import { hasRelaxedNodes } from '../migrate-queues/plan/vhost-plan.js';
 import { addSettingsFile } from '../rolling-restart/add-settings.js';
 import { compareSettings } from '../rolling-restart/settings-plan.js';
 

@@ -5,12 +5,12 @@ import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
 import { joinNames } from '../../checks/finding.js';
 import { asUnknown } from '../../errors.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
+import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
 import { remainsHeading } from '../../runs/progress/outage-text.js';
 import type { Plan } from '../../runs/records/plan.js';
 import type { PolicyId, WayStep } from '../../runs/records/way.js';
 import { commandToType, lines, settingFileName } from '../../text/advice.js';
 import { joinFirst } from '../../text/first-few.js';
-import { relaxCheck } from '../migrate-queues/plan/client-checks.js';
 
 /** The last lines of a run, or undefined if nothing remains. */
 export async function whatRemains(api: ManagementApi, { way, options }: Plan): Promise<string | undefined> {

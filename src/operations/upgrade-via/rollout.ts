@@ -6,8 +6,8 @@ import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Survey } from '../../checks/survey/survey.js';
 import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
 import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
 import { lines } from '../../text/advice.js';
-import { relaxCheck } from '../migrate-queues/plan/client-checks.js';
 import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
 
 const correctsBootFile = ({ rule }: Verdict): boolean => rule === 'boot-file';

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { localUri } from '../../../src/operations/migrate-queues/move.js';
-import { temporaryName } from '../../../src/operations/migrate-queues/plan/record.js';
+import { localUri } from '../../../src/runs/migration/move.js';
+import { temporaryName } from '../../../src/runs/migration/plan/record.js';
 import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { until } from '../../lab/until.js';

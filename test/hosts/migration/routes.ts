@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { localUri } from '../../../src/operations/migrate-queues/move.js';
+import { localUri } from '../../../src/runs/migration/move.js';
 import { isAtLeast } from '../../../src/versions/capabilities.js';
 import type { Lab } from '../../lab/lab.js';
 import { until } from '../../lab/until.js';

@@ -1,14 +1,14 @@
 import type { Queue } from '../../../src/api/queues.js';
 import { CliError, Unavailable } from '../../../src/errors.js';
-import { bufferOf, removeBuffers } from '../../../src/operations/migrate-queues/buffers.js';
-import { removeHolding } from '../../../src/operations/migrate-queues/holding.js';
-import type { MigrationRun } from '../../../src/operations/migrate-queues/migration-run.js';
-import { temporaryName } from '../../../src/operations/migrate-queues/plan/record.js';
-import { replaceQueues } from '../../../src/operations/migrate-queues/replace.js';
 import { deleteShards } from '../../../src/operations/sharded-queue/topology.js';
 import type { Engine } from '../../../src/runs/engine/engine.js';
-import { ReplacingBroker } from '../migration-broker.js';
-import { lockedOut } from '../migration-scene.js';
+import { bufferOf, removeBuffers } from '../../../src/runs/migration/buffers.js';
+import { removeHolding } from '../../../src/runs/migration/holding.js';
+import type { MigrationRun } from '../../../src/runs/migration/migration-run.js';
+import { temporaryName } from '../../../src/runs/migration/plan/record.js';
+import { replaceQueues } from '../../../src/runs/migration/replace.js';
+import { ReplacingBroker } from '../../runs/migration/migration-broker.js';
+import { lockedOut } from '../../runs/migration/migration-scene.js';
 import { mq1, mq2, type Row, row } from './table.js';
 
 /** The queue that a step deletes, as its broker lists it. */

@@ -1,7 +1,7 @@
 import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
-import type { MigrationRunOptions } from '../../../src/operations/migrate-queues/options.js';
 import { runClusterState } from '../../../src/runs/engine/engine.js';
 import type { ClusterProcedure } from '../../../src/runs/engine/procedure.js';
+import type { MigrationRunOptions } from '../../../src/runs/migration/options.js';
 import type { Scene, SceneOptions } from '../simulation/scene.js';
 import { versionOf, type World } from '../simulation/world.js';
 

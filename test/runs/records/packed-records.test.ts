@@ -5,18 +5,18 @@ import type { ManagementApi } from '../../../src/api/management-api.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
 import { packed, parameterLimitBytes, someCount, unpacked } from '../../../src/cluster/runs/packed-records.js';
 import { checkStored, NewerRecord, UnreadableRecord } from '../../../src/cluster/runs/stored-version.js';
-import { planFromSurvey } from '../../../src/operations/migrate-queues/plan/migration-plan.js';
+import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.js';
+import { recordSizeVerdicts } from '../../../src/operations/move-vhost/record-size.js';
+import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.js';
 import {
   type Migration,
   parseMigration,
   readMigrations,
   storeMigration,
-} from '../../../src/operations/migrate-queues/plan/record.js';
-import { endRecordFindings } from '../../../src/operations/migrate-queues/plan/record-size.js';
-import { referenceSpeed } from '../../../src/operations/migrate-queues/plan/speed.js';
-import type { MigrationSurvey } from '../../../src/operations/migrate-queues/plan/survey.js';
-import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.js';
-import { recordSizeVerdicts } from '../../../src/operations/move-vhost/record-size.js';
+} from '../../../src/runs/migration/plan/record.js';
+import { endRecordFindings } from '../../../src/runs/migration/plan/record-size.js';
+import { referenceSpeed } from '../../../src/runs/migration/plan/speed.js';
+import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.js';
 import { checkPlanSize } from '../../../src/runs/preflight/plan-size.js';
 import type { Plan } from '../../../src/runs/records/plan.js';
 import { seeded } from '../../helpers/properties.js';

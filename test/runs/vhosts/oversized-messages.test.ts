@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Override } from '../../../src/cluster/runs/run-options.js';
-import { planFromSurvey } from '../../../src/operations/migrate-queues/plan/migration-plan.js';
-import { referenceSpeed } from '../../../src/operations/migrate-queues/plan/speed.js';
-import type { MigrationSurvey } from '../../../src/operations/migrate-queues/plan/survey.js';
+import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.js';
+import { referenceSpeed } from '../../../src/runs/migration/plan/speed.js';
+import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.js';
 import { oversizedFindings, sampleBacklogs } from '../../../src/runs/vhosts/oversized-messages.js';
 import { fakeApi } from '../../commands/fakes.js';
 

@@ -1,0 +1,59 @@
+import { type RunOptions, splitQueueTypes } from '../../cluster/runs/run-options.js';
+import { type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
+import type { Plan } from '../records/plan.js';
+import type { Speed } from './plan/speed.js';
+import type { PlannedSettings } from './plan/survey.js';
+import type { Selection } from './plan/vhost-plan.js';
+
+export interface MigrationRunOptions extends RunOptions {
+  /** The selected queues, or how a migration to a new virtual host ends. */
+  readonly migration?: Readonly<
+    Partial<Record<'vhost' | 'pattern' | 'policy' | 'into' | 'keep-classic', string | undefined>>
+  > & {
+    readonly drop?: readonly string[] | undefined;
+    readonly 'skip-federation'?: boolean | undefined;
+    readonly 'default-queue-type'?: Selection['default-queue-type'];
+    readonly promisesQuorum?: boolean | undefined;
+    readonly 'dead-letter-strategy'?: string | undefined;
+    readonly 'delivery-limit'?: string | undefined;
+    readonly mirrored?: boolean | undefined;
+    readonly end?: 'finish' | 'return' | undefined;
+  };
+  /** Only in the forecast for an upgrade's plan. */
+  readonly ahead?: PlannedSettings;
+  readonly speed?: Speed | undefined;
+}
+
+export interface MigrationRunPlan extends Plan {
+  readonly options: MigrationRunOptions;
+  /** The confirmed work, as JSON text that keeps large numbers exact. */
+  readonly task?: string;
+}
+
+/** The options of a subcommand, and how it ends a migration to a new virtual host. */
+export type MigrationFlags = OperationFlags & NonNullable<MigrationRunOptions['migration']>;
+
+export function migrationOptionsOf(flags: MigrationFlags): MigrationRunOptions {
+  const { vhost, pattern, policy, into, drop, end } = flags;
+  const { defaultQueueType, vhostQueueTypes } = splitQueueTypes(flags['default-queue-type']);
+  return {
+    ...runOptionsOf('migrate-queues', flags),
+    migration: {
+      vhost,
+      pattern,
+      policy,
+      into,
+      drop,
+      end,
+      'default-queue-type': vhostQueueTypes ? flags['default-queue-type'] : defaultQueueType,
+      ...(flags['dead-letter-strategy'] && { 'dead-letter-strategy': flags['dead-letter-strategy'] }),
+      'delivery-limit': flags['delivery-limit'],
+      ...(flags['keep-classic'] !== undefined && { 'keep-classic': flags['keep-classic'] }),
+      ...(flags['skip-federation'] && { 'skip-federation': true }),
+    },
+  };
+}
+
+/** The override has two names. */
+export const acceptsLoss = (overrides: RunOptions['overrides']): boolean =>
+  overrides.includes('message-loss') || overrides.includes('missing-messages');

@@ -1,0 +1,319 @@
+import {
+  type Channel,
+  type ClientConnection,
+  type Consumer,
+  channelItems,
+  consumerItems,
+  listClientConnections,
+} from '../../../api/connections.js';
+import { listFeatureFlags } from '../../../api/feature-flags.js';
+import { allGiven } from '../../../api/given.js';
+import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
+import type { ManagementApi } from '../../../api/management-api.js';
+import { type ClusterNode, listNodes } from '../../../api/nodes.js';
+import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../../api/overview.js';
+import { listParameters } from '../../../api/parameters.js';
+import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
+import { listPolicies } from '../../../api/policies.js';
+import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
+import { whoAmI } from '../../../api/users.js';
+import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
+import { systemClock } from '../../../async/clock.js';
+import { collectItems } from '../../../async/items.js';
+import { askEach } from '../../../checks/facts/node-queries.js';
+import { loggedFeatures } from '../../../checks/features/features.js';
+import { environmentOf } from '../../../checks/nodes/listeners.js';
+import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.js';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.js';
+import type { Cluster } from '../../../cluster/cluster.js';
+import type { VhostObjects } from '../../../queues/quorum/convert.js';
+import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
+import { type Routes, readRoutes } from '../../../queues/rules/routes.js';
+import { countColumns, findWithheld, type Withheld } from '../../../queues/withheld-messages.js';
+import { figuresByTool } from '../../../status/node-figures.js';
+import { hasFeature } from '../../../versions/capabilities.js';
+import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.js';
+import { isDenied } from '../../../versions/version-requirements.js';
+import { dropsWhileKeptOut, entersAs } from '../../vhosts/link-uris.js';
+import { type SampledBacklog, sampleBacklogs } from '../../vhosts/oversized-messages.js';
+import { type Endpoint, listEndpoints } from './nservicebus.js';
+
+/** The facts that a migration is planned from. */
+export interface MigrationSurvey {
+  readonly cluster: string;
+  readonly version: string;
+  /** The user that rabbitctl logs in as. */
+  readonly user: string;
+  /** Without statistics, sizes, consumers, alarms and partitions are unknown. */
+  readonly hasStatistics: boolean;
+  readonly hasReadOnlyOperatorPolicies?: boolean;
+  readonly nodes: readonly ClusterNode[];
+  readonly settings: readonly NodeSettings[];
+  readonly disabledFlags: readonly string[];
+  /** All virtual hosts of the cluster. */
+  readonly vhostNames: readonly string[];
+  readonly vhosts: readonly VhostSurvey[];
+  readonly boot?: BootSurvey;
+  /** The nodes that run with the relaxed check, and whose files do not have it. */
+  readonly relaxedUntilBoot?: readonly string[];
+  /** The nodes that permit global prefetch and have logged its use, each with the day. */
+  readonly globalPrefetch?: { readonly logged: readonly string[]; readonly unread: BootSurvey['unread'] };
+}
+
+/** A running node's settings, or the `problem` that hid them. */
+export interface NodeSettings {
+  readonly node: string;
+  readonly problem?: string;
+  /** The backends that grant access without the permissions of RabbitMQ's own database. */
+  readonly externalAuthorisation?: readonly string[];
+  readonly relaxedCheck?: boolean;
+  readonly permitsGlobalQos?: boolean | undefined;
+  /** The policies that a new virtual host gets, as an Erlang term. */
+  readonly defaultPolicies?: string;
+  readonly maxBodyBytes?: number | undefined;
+  readonly maxMessageBytes?: number | undefined;
+  /** The running applications that have settings. Unlike the statistics, they include a plugin that was just enabled. */
+  readonly applications?: readonly string[];
+}
+
+export interface VhostSurvey extends VhostObjects {
+  readonly withheld?: readonly Withheld[];
+  /** Empty if the shovels of this version drop no message for its size. */
+  readonly backlogs?: readonly SampledBacklog[];
+  readonly name: string;
+  readonly defaultQueueType: string | undefined;
+  readonly permissions: readonly Permission[];
+  readonly routes: Routes;
+  readonly limits: LimitValues;
+  readonly connections: readonly ClientConnection[];
+  readonly channels: readonly Channel[];
+  readonly consumers: readonly Consumer[];
+  /** The connected endpoints of NServiceBus. */
+  readonly endpoints?: readonly Endpoint[];
+  /** Names of the shovels that read from an exchange and have an end in this virtual host. */
+  readonly exchangeShovels?: readonly string[];
+  /** Shovels and federation upstreams that connect inside a node with rabbitctl's login. */
+  readonly linksWithOwnLogin?: readonly { readonly name: string }[];
+}
+
+/** Surveys one virtual host, or all. Only reads. Throws API errors, and DataError if the virtual host does not exist. */
+export async function takeMigrationSurvey(cluster: Cluster, only: string | undefined): Promise<MigrationSurvey> {
+  const { api } = cluster;
+  if (only !== undefined) await checkVhost(api, only);
+  const hasStatistics = !(await hasStatisticsDisabled(api));
+  const [{ rabbitmq }, user, nodes, flags, all, limits, connections, channels, parameters, isReadOnly] =
+    await Promise.all([
+      cluster.version(),
+      whoAmI(api),
+      listNodes(api, hasStatistics ? nodeColumns : ['name', 'running']),
+      listFeatureFlags(api),
+      listVhosts(api),
+      listVhostLimits(api),
+      listClientConnections(api),
+      hasStatistics ? collectItems(channelItems(api, ['name', 'vhost', 'global_prefetch_count'])) : [],
+      listParameters(api),
+      hasReadOnlyOperatorPolicies(api),
+    ]);
+  const settings = await readSettings(cluster, nodes);
+  const endpoints = hasStatistics && connections.length > 0 ? await listEndpoints(api) : [];
+  const vhosts: VhostSurvey[] = [];
+  for (const vhost of all.filter(({ name }) => only === undefined || name === only)) {
+    if (hasFeature(rabbitmq, 'vhost_metadata_over_http')) givenVhost(vhost);
+    const isOwn = (item: { readonly vhost?: string }) => item.vhost === vhost.name;
+    const found = await surveyVhost(api, vhost, hasStatistics);
+    const sized = hasFeature(rabbitmq, 'shovels_drop_oversized_messages') ? found.queues : [];
+    vhosts.push({
+      ...found,
+      backlogs: await sampleBacklogs(api, found.name, sized),
+      limits: limits.find(isOwn)?.value ?? {},
+      connections: connections.filter(isOwn),
+      endpoints: endpoints.filter(isOwn),
+      channels: channels.filter(isOwn),
+      linksWithOwnLogin: parameters
+        .filter((one) => entersAs(one, vhost.name ?? '', user))
+        .map(({ name = '' }) => ({ name })),
+      exchangeShovels: parameters
+        .filter((one) => dropsWhileKeptOut(one, vhost.name ?? ''))
+        .map(({ name = '' }) => name),
+    });
+  }
+  return {
+    cluster: cluster.name,
+    version: rabbitmq,
+    user,
+    hasStatistics,
+    settings,
+    vhosts,
+    nodes: hasStatistics ? nodes : await withFigures(cluster, nodes),
+    hasReadOnlyOperatorPolicies: isReadOnly,
+    disabledFlags: flags.filter(({ state }) => state !== 'enabled').map(({ name = '' }) => name),
+    vhostNames: all.map(({ name = '' }) => name),
+  };
+}
+
+/** Adds the facts that need SSH. A machine that cannot be read is listed as unread. */
+export async function withMachineFacts(cluster: Cluster, survey: MigrationSurvey): Promise<MigrationSurvey> {
+  const { version, settings, nodes } = survey;
+  const members = (await cluster.members()).flatMap((node) =>
+    settings.filter((own) => own.node === node.name).map((own) => ({ ...own, name: node.name, node })),
+  );
+  const logging = members.filter(
+    ({ permitsGlobalQos }) =>
+      hasFeature(version, 'deprecated_features') && (permitsGlobalQos ?? !isDenied('global_qos', version)),
+  );
+  const logs = await askEach(logging, async (member) => {
+    const files = nodes.find(({ name }) => name === member.name)?.log_files ?? [`/var/log/rabbitmq/${member.name}.log`];
+    return (await loggedFeatures(member, 'rabbitmq-server', files))
+      .filter(({ name }) => name === 'global_qos')
+      .map(({ day }) => (day === undefined ? member.name : `${member.name} on ${day}`));
+  });
+  const next = await askEach(members, async (member) => {
+    const onDisk = await readSettingsOnNode(member, nodes.find(({ name }) => name === member.name)?.config_files);
+    const all = settingsOf(joinFiles(nextBootFiles(onDisk)));
+    return [{ ...member, boot: bootSettingsOf(all), staysRelaxed: relaxesCheck(all) }];
+  });
+  const { files, unread } = await surveyBootDefinitions(next.found);
+  const unknown = next.unchecked.map(({ node: { name }, error }) => ({
+    node: name,
+    reason: `its settings are unknown, so it may import definitions at each start: ${error.message}`,
+  }));
+  return {
+    ...survey,
+    boot: { files, unread: [...unread, ...unknown] },
+    relaxedUntilBoot: next.found.filter((one) => one.relaxedCheck && !one.staysRelaxed).map(({ name }) => name),
+    globalPrefetch: {
+      logged: logs.found,
+      unread: logs.unchecked.map(({ node, error }) => ({ node: node.name, reason: error.message })),
+    },
+  };
+}
+
+/** The settings that an upgrade gives the nodes before their migration begins. */
+export type PlannedSettings = Pick<NodeSettings, 'relaxedCheck' | 'permitsGlobalQos'>;
+
+export const plannedSettingsOf = (settings: readonly Setting[]): PlannedSettings => ({
+  ...(relaxesCheck(settings) && { relaxedCheck: true }),
+  ...(permitOf(settings, 'global_qos') === false && { permitsGlobalQos: false }),
+});
+
+/** Forecasts the survey of nodes that run with these settings. Only the check of global prefetch reads the channels. */
+export function withPlannedSettings(survey: MigrationSurvey, planned: PlannedSettings = {}): MigrationSurvey {
+  return {
+    ...survey,
+    settings: survey.settings.map((own) => ({ ...own, ...planned })),
+    ...(planned.relaxedCheck && { relaxedUntilBoot: [] }),
+    ...(planned.permitsGlobalQos === false && {
+      globalPrefetch: { logged: [], unread: [] },
+      vhosts: survey.vhosts.map((vhost) => ({ ...vhost, channels: [] })),
+    }),
+  };
+}
+
+const relaxesCheck = (settings: readonly Setting[]): boolean => relaxedCheckIn(settings) === 'true';
+
+export const relaxedCheckIn = (settings: readonly Setting[]): string | undefined =>
+  settings.findLast(({ name }) => [relaxedCheckSetting, relaxedCheckKey].includes(name))?.value;
+
+export const relaxedCheckKey = 'rabbit.quorum_relaxed_checks_on_redeclaration';
+
+const nodeColumns = [
+  ...['name', 'running', 'being_drained', 'partitions', 'enabled_plugins', 'applications', 'log_files', 'config_files'],
+  ...['mem_used', 'mem_limit', 'mem_alarm', 'disk_free', 'disk_free_limit', 'disk_free_alarm'],
+];
+
+async function surveyVhost(api: ManagementApi, vhost: Vhost, hasStatistics: boolean) {
+  const { name = '' } = vhost;
+  const [queues, policies, operatorPolicies, permissions, consumers, routes] = await Promise.all([
+    readQueues(api, name, hasStatistics),
+    listPolicies(api, name),
+    listPolicies(api, name, 'operator-policies'),
+    listVhostPermissions(api, name),
+    hasStatistics ? collectItems(consumerItems(api, name)) : [],
+    readRoutes(api, name),
+  ]);
+  // A migration writes all these again, some after it has deleted them.
+  allGiven('queue', queues);
+  allGiven('policy', [...policies, ...operatorPolicies]);
+  allGiven('permission', permissions);
+  for (const { bindings } of routes.values()) allGiven('binding', bindings);
+  const defaultQueueType = defaultQueueTypeOf(vhost);
+  const withheld = await findWithheld(api, name, queues, hasStatistics ? systemClock.sleep : undefined);
+  return { name, defaultQueueType, queues, withheld, policies, operatorPolicies, permissions, consumers, routes };
+}
+
+/** Definitions and counts are current. The statistics, which are seconds old, add sizes, mirrors and policy names. */
+async function readQueues(api: ManagementApi, vhost: string, hasStatistics: boolean): Promise<readonly Queue[]> {
+  const slow = ['messages', 'message_bytes', 'policy', 'operator_policy', 'slave_nodes', 'synchronised_slave_nodes'];
+  const [queues, statistics] = await Promise.all([
+    listEveryQueue(api, vhost, [
+      'type',
+      'durable',
+      'auto_delete',
+      'exclusive',
+      'arguments',
+      'policy',
+      ...countColumns,
+      'state',
+    ]),
+    hasStatistics ? listQueues(api, vhost, slow) : [],
+  ]);
+  const byName = new Map(statistics.map((queue) => [queue.name, queue]));
+  return queues.map((queue) => {
+    const { messages: sampled, ...known }: Queue = byName.get(queue.name) ?? {};
+    const size = Number(known.message_bytes) / Number(sampled);
+    const bytes = queue.messages === 0 ? 0 : Math.round(Number(queue.messages) * size);
+    return {
+      // 4.x omits a policy that a queue does not have.
+      ...(known.message_bytes !== undefined && { policy: null, operator_policy: null }),
+      ...known,
+      // Only a queue that does not answer has neither a state nor a count.
+      ...(queue.messages === undefined && { state: 'down' }),
+      ...queue,
+      message_bytes: Number.isFinite(bytes) ? bytes : undefined,
+    };
+  });
+}
+
+/** Adds memory and disk from the node tool. The checks report a node that still lacks them. */
+async function withFigures(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly ClusterNode[]> {
+  const { found } = await askEach(
+    (await cluster.members()).filter(({ name }) => nodes.some((node) => node.name === name && node.running)),
+    async (node): Promise<ClusterNode[]> => [{ name: node.name, ...(await figuresByTool(node)) }],
+    () => undefined,
+  );
+  return nodes.map((node) => ({ ...node, ...found.find(({ name }) => name === node.name) }));
+}
+
+export async function readSettings(cluster: Cluster, nodes: readonly ClusterNode[]): Promise<readonly NodeSettings[]> {
+  const stopped = nodes.filter(({ running }) => running === false).map(({ name }) => name);
+  const { found } = await askEach(
+    (await cluster.members()).filter(({ name }) => !stopped.includes(name)),
+    async (node) => [parseSettings(node.name, await environmentOf({ node, name: node.name }))],
+    ({ name }, { message }): NodeSettings => ({ node: name, problem: message }),
+  );
+  return found;
+}
+
+/** Extracts the settings from a node's environment, which holds secrets and is not kept. */
+export function parseSettings(node: string, environment: string): NodeSettings {
+  const settings = settingsOfTerms(environment);
+  const read = (wanted: string) => settings.find(({ name }) => name === wanted)?.value ?? '';
+  // In {A, B}, A authenticates and only B authorises.
+  const authorisers = (value: string): readonly string[] => value.replace(/\{\s*\w+\s*,/g, '').match(/\w+/g) ?? [];
+  const backends = authorisers(read('rabbit.auth_backends')).flatMap((backend) =>
+    backend === 'rabbit_auth_backend_cache'
+      ? [backend, ...authorisers(read('rabbitmq_auth_backend_cache.cached_backend'))]
+      : [backend],
+  );
+  if (backends.length === 0) return { node, problem: 'its environment does not show auth_backends' };
+  return {
+    node,
+    externalAuthorisation: backends.filter((backend) => !backend.startsWith('rabbit_auth_backend_internal')),
+    relaxedCheck: read(relaxedCheckKey) === 'true',
+    permitsGlobalQos: permitOf(settings, 'global_qos'),
+    defaultPolicies: read('rabbit.default_policies'),
+    maxBodyBytes: Number(read('rabbitmq_management.max_http_body_size')) || undefined,
+    maxMessageBytes: Number(read('rabbit.max_message_size')) || undefined,
+    applications: [...new Set(settings.map(({ name }) => name.replace(/\..*/, '')))],
+  };
+}
