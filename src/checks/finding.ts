@@ -1,5 +1,5 @@
 import type { Queue } from '../api/queues.js';
-import type { Override } from '../cluster/runs/run-options.js';
+import type { Override } from '../cluster/stored-runs/run-options.js';
 import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
 import type { CliError } from '../errors.js';
 import { visible } from '../format/visible.js';

@@ -4,11 +4,17 @@ import { foldFor } from '../format/prose.js';
 import { fileError } from '../system/file-error.js';
 import { skipCurrentDirectory } from '../system/platform.js';
 import { unescapedWords } from '../system/windows-words.js';
-import { isTopic, splitCommandLine } from './bridge.js';
-import { type CommandTable, commandsOfTool, createCommandTable, findCommand, toolNamed } from './command-table.js';
-import { exitOnLocalFailure, reportFailure } from './failure.js';
-import { type CliProcess, overrideProcess } from './process.js';
-import { invokedTool, programPath, typedWords } from './program.js';
+import { isTopic, splitCommandLine } from './parsing/bridge.js';
+import {
+  type CommandTable,
+  commandsOfTool,
+  createCommandTable,
+  findCommand,
+  toolNamed,
+} from './parsing/command-table.js';
+import { exitOnLocalFailure, reportFailure } from './printing/failure.js';
+import { type CliProcess, overrideProcess } from './process/process.js';
+import { invokedTool, programPath, typedWords } from './process/program.js';
 
 /** Runs a command line and resolves to its exit code. Loads only the command that the line names. */
 export async function main(words: readonly string[], config: Config, proc: CliProcess): Promise<number> {
@@ -32,9 +38,9 @@ async function dispatch(words: readonly string[], table: CommandTable, proc: Cli
   if (!table.names.includes(name)) {
     if (argv.some(isHelpFlag) && (isTopic(name, table) || toolNamed(name, table))) return showHelp(words, table, proc);
     const [{ mayBePluginCommand, unknownCommand }, { unknownOption }, { buildOnNodeArgv }] = await Promise.all([
-      import('./unknown-command.js'),
-      import('./unknown-option.js'),
-      import('./unknown-command.js'),
+      import('./parsing/unknown-command.js'),
+      import('./parsing/unknown-option.js'),
+      import('./parsing/unknown-command.js'),
     ]);
     const option = unknownOption(words, before, table);
     if (option !== undefined) return reportFailure(option, undefined, proc, argv);
@@ -70,7 +76,7 @@ async function paged(
 ): Promise<number> {
   const onTerminal = proc.stdinIsTerminal && proc.stdout.isTTY && proc.stderr.isTTY;
   if (!onTerminal || argv.some(isNoPagerFlag)) return work(proc);
-  return (await import('./pager.js')).withPager(proc, work);
+  return (await import('./process/pager.js')).withPager(proc, work);
 }
 
 const isNoPagerFlag = (word: string): boolean => /^--(no[-_]pager|pager=false)$/.test(word);
@@ -87,7 +93,7 @@ async function runWithoutCommand(argv: readonly string[], table: CommandTable, p
     return 0;
   }
   if (argv.some(isHelpFlag)) return showHelp(argv, table, proc);
-  const { unknownGlobalOption } = await import('./unknown-option.js');
+  const { unknownGlobalOption } = await import('./parsing/unknown-option.js');
   const mistyped = unknownGlobalOption(argv);
   if (mistyped !== undefined) return reportFailure(mistyped, undefined, proc, argv);
   const { RabbitHelp } = await import('./help/help.js');
@@ -99,12 +105,12 @@ const isHelpFlag = (word: string): boolean => ['--help', '-h', '-?'].includes(wo
 
 async function showHelp(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
   const { name: typed, argv } = findCommand(words, table);
-  const name = (await import('./help/topics.js')).connectWords.includes(typed ?? '') ? 'connect' : typed;
+  const name = (await import('./declaration/topics.js')).connectWords.includes(typed ?? '') ? 'connect' : typed;
   if (name !== undefined && table.names.includes(name))
     return runCommand(name, ['--help', ...argv.filter((word) => word === '--all' || isNoPagerFlag(word))], table, proc);
   const text = await helpText(name, argv, table, proc);
   if (text === undefined) {
-    const { unknownHelpTopic } = await import('./unknown-command.js');
+    const { unknownHelpTopic } = await import('./parsing/unknown-command.js');
     return reportFailure(unknownHelpTopic(typed ?? '', argv, table), undefined, proc, argv);
   }
   return paged(argv, proc, async ({ stdout }) => {
@@ -151,14 +157,14 @@ export async function start(config: Config): Promise<void> {
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
   if (error !== undefined && process.exitCode === 0) {
-    const { reportFailure } = await import('./failure.js');
+    const { reportFailure } = await import('./printing/failure.js');
     process.exitCode = await reportFailure(fileError(error, 'the output', 'write'), undefined, proc, words);
   }
   closeStdin();
   process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
   if (words[0] === '__complete') endCompletion();
   if (endsSoon() && interruption.signal.aborted)
-    setTimeout((await import('./watchdog.js')).dropAbandonedWork, 100).unref();
+    setTimeout((await import('./process/watchdog.js')).dropAbandonedWork, 100).unref();
 }
 
 /** Keeps failed writes from crashing the process. The returned function resolves to the error of stdout, if it had one. */
@@ -203,7 +209,7 @@ function watchForSignals(after: number): () => void {
   let started: Promise<(() => void) | undefined> | undefined;
   const timer = setTimeout(() => {
     // A system that refuses a thread is no reason to fail the command.
-    started = import('./watchdog.js').then(({ startWatchdog }) => startWatchdog()).catch(() => undefined);
+    started = import('./process/watchdog.js').then(({ startWatchdog }) => startWatchdog()).catch(() => undefined);
   }, after).unref();
   return () => {
     clearTimeout(timer);

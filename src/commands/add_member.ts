@@ -4,7 +4,7 @@ import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { checkMembership, membership } from '../cli/flags/queues.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
-import { explainQuorumRefusal } from '../cli/support/explain-errors.js';
+import { explainQuorumRefusal } from '../cluster/explain-errors.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';

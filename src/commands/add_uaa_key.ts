@@ -1,5 +1,5 @@
 import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../cli/support/signing-key.js';
+import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../encryption/signing-key.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
 

@@ -1,7 +1,7 @@
+import { requireNameOrPattern } from '../changes/change-matches.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, optional, takes, text, vhost } from '../cli/flags/input.js';
 import { pattern } from '../cli/flags/topology.js';
-import { requireNameOrPattern } from '../cli/support/change-matches.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { awaitQueues } from '../queues/await-queues.js';

@@ -1,6 +1,6 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { checksAllQueues } from '../cli/support/access.js';
+import { checksAllQueues } from '../cli/declaration/access.js';
 import { nothing, type Result, value } from '../format/result.js';
 import { pollHealthCheck } from '../status/node-check.js';
 import { hasFeature } from '../versions/capabilities.js';

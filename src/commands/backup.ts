@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
 import { belongsTo, flag, rabbitctlOnly } from '../cli/flags/input.js';
 import { backupArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runBackup } from '../operations/backup/entry.js';
 import { backupSpec } from '../operations/backup/spec.js';

@@ -1,9 +1,9 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { naming, oneOf, optionalVhost, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.js';
 import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { settingFlags } from '../cli/flags/settings.js';
 import { pattern } from '../cli/flags/topology.js';
-import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { changeCommand } from '../operations/change-queue/entry.js';
 import { changeQueueSpec } from '../operations/change-queue/spec.js';

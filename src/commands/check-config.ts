@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { rootSshTo } from '../cli/support/access.js';
+import { rootSshTo } from '../cli/declaration/access.js';
 import type { Result } from '../format/result.js';
 
 export default class CheckConfig extends BaseCommand<typeof CheckConfig> {

@@ -7,8 +7,8 @@ import {
 } from '../api/health.js';
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { onManyNodes } from '../cli/declaration/many-nodes.js';
 import { integer, oneOf } from '../cli/flags/input.js';
-import { onManyNodes } from '../cli/many-nodes.js';
 import { CheckFailed, NotOverHttp } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { listenerPurpose } from '../status/listeners.js';

@@ -1,6 +1,6 @@
 import { path } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { checksAllQueues } from '../cli/support/access.js';
+import { checksAllQueues } from '../cli/declaration/access.js';
 import { wholeHealthCheck } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result, value } from '../format/result.js';

@@ -1,9 +1,9 @@
 import { deleteParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchParameter } from '../api/refusals.js';
+import { lossesOfParameter } from '../changes/policy-writes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { lossesOfParameter } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 import type { Loss } from '../queues/loss.js';
 

@@ -4,7 +4,7 @@ import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { explainUnsupportedUserLimits } from '../cli/support/explain-errors.js';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {

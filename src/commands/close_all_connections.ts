@@ -2,11 +2,11 @@ import { listClientConnections } from '../api/connections.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, milliseconds, overriddenBy, text, vhost } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { closeConnections } from '../cli/support/client-connections.js';
-import { closingLosses } from '../cli/support/closing-losses.js';
-import { okValue } from '../cli/support/ok-value.js';
+import { okValue } from '../cli/printing/ok-value.js';
 import { DataError, NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { closeConnections } from '../lists/client-connections.js';
+import { closingLosses } from '../losses/closing-losses.js';
 import type { Loss } from '../queues/loss.js';
 import { hasFeature } from '../versions/capabilities.js';
 

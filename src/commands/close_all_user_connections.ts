@@ -4,10 +4,10 @@ import { checkVhost } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { narrowingVhost, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { closeConnections } from '../cli/support/client-connections.js';
-import { closingLosses } from '../cli/support/closing-losses.js';
 import { NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { closeConnections } from '../lists/client-connections.js';
+import { closingLosses } from '../losses/closing-losses.js';
 import type { Loss } from '../queues/loss.js';
 
 export default class CloseAllUserConnections extends BaseCommand<typeof CloseAllUserConnections> {

@@ -2,10 +2,10 @@ import { checkCloseReason } from '../api/connections.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { closingLosses } from '../cli/support/closing-losses.js';
 import { connectionCloser } from '../cluster/connection-closer.js';
 import { NothingToRemove, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { closingLosses } from '../losses/closing-losses.js';
 import type { Loss } from '../queues/loss.js';
 
 export default class CloseConnection extends BaseCommand<typeof CloseConnection> {

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { argument } from '../cli/flags/input.js';
-import { tools } from '../cli/program.js';
+import { tools } from '../cli/process/program.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { flag, option, optional, rabbitctlOnly, takes, text } from '../cli/flags/input.js';
 import { commandOption } from '../cli/flags/rolling.js';
-import { httpTo } from '../cli/support/access.js';
-import { reachReport } from '../cli/support/connect-report.js';
+import { reachReport } from '../cluster/connect-report.js';
 import { addMembers, type Login, logIn, nameFromUrl, tryMembers, type WithEntry } from '../cluster/first-contact.js';
 import { isLoopback, splitUrl } from '../config/addresses.js';
 import { configPath } from '../config/config-file.js';

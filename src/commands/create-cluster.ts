@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.js';
 import { flag, oneOf, option, rabbitctlOnly, versionOption } from '../cli/flags/input.js';
 import {
   clusterArguments,
@@ -9,7 +10,6 @@ import {
   syncCookie,
   timeoutFlag,
 } from '../cli/flags/operations.js';
-import { httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import { FileError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { runCreateCluster } from '../operations/create-cluster/entry.js';

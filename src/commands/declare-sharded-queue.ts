@@ -1,9 +1,9 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { oneOf, option, vhost, withDefault } from '../cli/flags/input.js';
 import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.js';
 import { ifNotExists } from '../cli/flags/scripts.js';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
-import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.js';
 import { shardName } from '../queues/shards.js';

@@ -1,5 +1,6 @@
 import { getParameter } from '../api/parameters.js';
 import { getCurrentUser } from '../api/users.js';
+import { declareLink } from '../changes/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, parsedOption, text } from '../cli/flags/input.js';
 import {
@@ -14,7 +15,6 @@ import {
 } from '../cli/flags/links.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { checkNewName } from '../cli/flags/topology.js';
-import { declareLink } from '../cli/support/links.js';
 import { AlreadyExists, DataError, NotPermitted, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import type { Loss } from '../queues/loss.js';

@@ -1,3 +1,4 @@
+import { declareLink, updateUpstream } from '../changes/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { duration, flag, oneOf, option, text } from '../cli/flags/input.js';
 import {
@@ -11,7 +12,6 @@ import {
   urisWithPasswords,
 } from '../cli/flags/links.js';
 import { checkNewName, count } from '../cli/flags/topology.js';
-import { declareLink, updateUpstream } from '../cli/support/links.js';
 import { UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { commandToType } from '../text/advice.js';

@@ -1,6 +1,7 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
-import { decryptTerm } from '../cli/support/ciphers.js';
+import { okValue } from '../cli/printing/ok-value.js';
+import { decryptTerm } from '../encryption/ciphers.js';
 import {
   bannerVersion,
   checkEncryptionFlags,
@@ -8,8 +9,7 @@ import {
   extractCiphertext,
   passphrase,
   resolveEncryption,
-} from '../cli/support/encryption-input.js';
-import { okValue } from '../cli/support/ok-value.js';
+} from '../encryption/encryption-input.js';
 import { printErlang } from '../format/erlang/print.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';

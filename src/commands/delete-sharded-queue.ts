@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { naming, vhost } from '../cli/flags/input.js';
 import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { deleteShardedQueueSpec } from '../operations/sharded-queue/spec.js';
 import { parseNamedAction } from '../runs/options/named-action.js';

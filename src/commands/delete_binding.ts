@@ -8,6 +8,7 @@ import {
   sameArguments,
   unbind,
 } from '../api/topology.js';
+import { changeMatches, type Match } from '../changes/change-matches.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
@@ -18,7 +19,6 @@ import {
   refuseDefaultExchange,
   requireSourceAndDestination,
 } from '../cli/flags/topology.js';
-import { changeMatches, type Match } from '../cli/support/change-matches.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { type DataError, NothingToRemove, UsageError } from '../errors.js';
 import { AmqpTable, type Properties } from '../format/erlang/term.js';

@@ -1,11 +1,11 @@
 import { isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
 import { whoAmI } from '../api/users.js';
+import { changeMatches, type Match } from '../changes/change-matches.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { idempotently, pattern } from '../cli/flags/topology.js';
-import { changeMatches, type Match } from '../cli/support/change-matches.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { warnIfClosed } from '../cluster/visibility.js';
 import { NothingToRemove, UsageError } from '../errors.js';

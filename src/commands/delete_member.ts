@@ -2,7 +2,7 @@ import { deleteMember } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
-import { explainQuorumRefusal } from '../cli/support/explain-errors.js';
+import { explainQuorumRefusal } from '../cluster/explain-errors.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';

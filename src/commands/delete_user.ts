@@ -2,9 +2,9 @@ import { deleteUser, isProtectedUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { closingLosses } from '../cli/support/closing-losses.js';
 import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { closingLosses } from '../losses/closing-losses.js';
 import type { Loss } from '../queues/loss.js';
 import { hasFeature } from '../versions/capabilities.js';
 

@@ -2,11 +2,11 @@ import type { Queue } from '../api/queues.js';
 import { noSuchVhost } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { currentConsumers } from '../cli/support/unseen-consumers.js';
 import { visibleVhosts } from '../cluster/visibility.js';
 import { DataError } from '../errors.js';
 import type { Term } from '../format/erlang/term.js';
 import { type Result, type Sink, value } from '../format/result.js';
+import { currentConsumers } from '../lists/unseen-consumers.js';
 import { commandToType } from '../text/advice.js';
 
 export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {

@@ -3,10 +3,10 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ObjectKind } from '../api/definitions.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { httpTo } from '../cli/support/access.js';
 import type { Cluster } from '../cluster/cluster.js';
-import { runParameters } from '../cluster/runs/lock-record.js';
+import { runParameters } from '../cluster/stored-runs/lock-record.js';
 import {
   type CompareOptions,
   compareUntilAborted,

@@ -13,6 +13,6 @@ export default class Drain extends NodeToolCommand<typeof Drain> {
   static override examples = ['rabbitctl -n rabbit@mq1 drain'];
 
   override async sideEffects() {
-    return (await import('../cli/support/stop-side-effects.js')).stopSideEffects(this.context, 'drain');
+    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'drain');
   }
 }

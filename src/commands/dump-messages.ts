@@ -1,9 +1,9 @@
 import type { Dump } from '../amqp/dump.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
 import { amqpUrl } from '../cli/flags/queues.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { httpTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';
 import { type Result, value } from '../format/result.js';

@@ -1,9 +1,9 @@
 import { enableFeatureFlag, type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import type { ManagementApi } from '../api/management-api.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { combineFailures, fallbackReason } from '../cli/fallback/node-tool.js';
 import { flag, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { combineFailures, fallbackReason } from '../cli/node-tool.js';
-import { withPartialProgress } from '../cli/support/explain-errors.js';
+import { withPartialProgress } from '../cluster/explain-errors.js';
 import { CheckFailed, DataError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 

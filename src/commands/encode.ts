@@ -1,13 +1,13 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, text } from '../cli/flags/input.js';
+import { okValue } from '../cli/printing/ok-value.js';
 import {
   bannerVersion,
   checkEncryptInput,
   encryptArgument,
   encryptionFlags,
   passphrase,
-} from '../cli/support/encryption-input.js';
-import { okValue } from '../cli/support/ok-value.js';
+} from '../encryption/encryption-input.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';
 

@@ -1,7 +1,7 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, text } from '../cli/flags/input.js';
-import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../cli/support/encryption-input.js';
-import { okValue } from '../cli/support/ok-value.js';
+import { okValue } from '../cli/printing/ok-value.js';
+import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../encryption/encryption-input.js';
 import type { Result } from '../format/result.js';
 
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {

@@ -1,7 +1,6 @@
 import { type FederationLink, formatLastChanged, listFederationLinks } from '../api/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag } from '../cli/flags/input.js';
-import { mapsAreSorted, mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
@@ -9,6 +8,7 @@ import { parseErlang } from '../format/erlang/parse.js';
 import { printErlang } from '../format/erlang/print.js';
 import { Atom, Dictionary, type Properties, type Term } from '../format/erlang/term.js';
 import { type Result, value } from '../format/result.js';
+import { mapsAreSorted, mapsAsRows } from '../lists/rows-over-http.js';
 
 export default class FederationStatus extends BaseCommand<typeof FederationStatus> {
   static override readonly section = 'plugin';

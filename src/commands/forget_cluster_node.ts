@@ -1,10 +1,10 @@
+import { explainName, findRemainingMember, forgettingLosses } from '../changes/forget-node.js';
 import { NodeToolCommand } from '../cli/base-command.js';
-import { leavesNodeOpen } from '../cli/connect.js';
+import { leavesNodeOpen } from '../cli/connecting/connect.js';
+import { withFailureHint } from '../cli/fallback/node-tool.js';
 import { flag, text } from '../cli/flags/input.js';
 import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { withFailureHint } from '../cli/node-tool.js';
-import { invokedTool } from '../cli/program.js';
-import { explainName, findRemainingMember, forgettingLosses } from '../cli/support/forget-node.js';
+import { invokedTool } from '../cli/process/program.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClusterNode> {

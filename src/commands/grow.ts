@@ -1,9 +1,9 @@
 import { growOnNode, noSuchMember } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
 import { flag, option, text } from '../cli/flags/input.js';
 import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
-import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';

@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import {
   duration,
   flag,
@@ -12,8 +13,7 @@ import {
   type Values,
   vhost,
 } from '../cli/flags/input.js';
-import { hasSwitch } from '../cli/parse.js';
-import { httpTo } from '../cli/support/access.js';
+import { hasSwitch } from '../cli/parsing/parse.js';
 import {
   defaultText,
   findThresholdProblem,

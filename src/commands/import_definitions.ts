@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { noSuchVhost } from '../api/refusals.js';
+import { policyLosses, unreadPolicies } from '../changes/policy-writes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { invokedTool } from '../cli/program.js';
-import { deserialiseError, openDefinitions } from '../cli/support/definitions-file.js';
-import { policyLosses, unreadPolicies } from '../cli/support/policy-writes.js';
+import { invokedTool } from '../cli/process/program.js';
+import { deserialiseError, openDefinitions } from '../definitions/definitions-file.js';
 import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
 import { importLosses } from '../definitions/import-losses.js';
 import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
@@ -138,7 +138,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (finished) await verifyImport(finished, { isStrict: this.isStrict, needsProof: this.verifies }, note);
     else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
     if (pruning && objects)
-      return (await import('../cli/support/prune-bindings.js')).pruneBindings(this.context, api, objects);
+      return (await import('../changes/prune-bindings.js')).pruneBindings(this.context, api, objects);
     if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
     if (flags.verify && objects)
       return value(`Imported the definitions, and verified ${counted(objects.size, 'object')}.`);

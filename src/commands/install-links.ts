@@ -2,8 +2,8 @@ import { lstat, readFile, readlink, realpath, rename, rm, stat, symlink, writeFi
 import { dirname, join, resolve } from 'node:path';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { programPath, tools } from '../cli/program.js';
-import { batchLink, isBatchLink } from '../cli/support/batch-link.js';
+import { batchLink, isBatchLink } from '../cli/process/batch-link.js';
+import { programPath, tools } from '../cli/process/program.js';
 import { ConfigError, DataError, UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { isWindows } from '../system/platform.js';

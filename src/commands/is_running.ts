@@ -1,6 +1,6 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { bootMessage, isBooted } from '../cli/support/boot-end.js';
 import { type Result, value } from '../format/result.js';
+import { bootMessage, isBooted } from '../status/boot-end.js';
 
 export default class IsRunning extends BaseCommand<typeof IsRunning> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,7 +1,7 @@
 import { getOverview } from '../api/overview.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { withFailureHint } from '../cli/fallback/node-tool.js';
 import { flag, text } from '../cli/flags/input.js';
-import { withFailureHint } from '../cli/node-tool.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { isRunningViaTool } from '../cluster/discovery.js';
 import { prepareJoinWords } from '../cluster/prepare-join.js';

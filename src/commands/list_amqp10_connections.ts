@@ -1,12 +1,12 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
+import { evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
 import { columnsOf, verbose } from '../cli/flags/input.js';
-import { onlyOnNodeColumns } from '../cli/support/columns/http-column.js';
-import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
-import { pickColumns } from '../cli/support/rows-over-http.js';
 import { toolNotice } from '../cluster/tool-notice.js';
 import { NotOverHttp } from '../errors.js';
 import { readList } from '../format/read-list.js';
 import type { Result } from '../format/result.js';
+import { onlyOnNodeColumns } from '../lists/columns/http-column.js';
+import { pickColumns } from '../lists/rows-over-http.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 const columns = {

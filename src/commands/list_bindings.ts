@@ -4,9 +4,9 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
-import { bindingColumns } from '../cli/support/columns/exchanges-and-bindings.js';
-import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import type { Result } from '../format/result.js';
+import { bindingColumns } from '../lists/columns/exchanges-and-bindings.js';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
 import { groupBindings, withShardsGrouped } from '../queues/shards.js';
 
 export default class ListBindings extends ListCommand<typeof ListBindings> {

@@ -2,11 +2,11 @@ import { channelItems, inVhost } from '../api/connections.js';
 import { mapBatches, prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, narrowingVhost } from '../cli/flags/input.js';
-import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../cli/support/columns/clients.js';
-import { requireRates } from '../cli/support/columns/rates.js';
-import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { ownItems } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
+import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../lists/columns/clients.js';
+import { requireRates } from '../lists/columns/rates.js';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';

@@ -2,13 +2,13 @@ import { type Connection, connectionItems } from '../api/connections.js';
 import { mapBatches, prefetchFirstBatch } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, narrowingVhost, rabbitctlOnly } from '../cli/flags/input.js';
-import { clientRows, namingUnlisted } from '../cli/support/client-rows.js';
-import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../cli/support/columns/clients.js';
-import { requireRates } from '../cli/support/columns/rates.js';
-import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import { ownItems, ownList } from '../cluster/visibility.js';
 import { NotOverHttp, UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { clientRows, namingUnlisted } from '../lists/client-rows.js';
+import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../lists/columns/clients.js';
+import { requireRates } from '../lists/columns/rates.js';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';

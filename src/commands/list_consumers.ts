@@ -7,13 +7,13 @@ import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
-import { invokedTool } from '../cli/program.js';
-import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../cli/support/columns/clients.js';
-import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
-import { currentConsumers } from '../cli/support/unseen-consumers.js';
+import { invokedTool } from '../cli/process/program.js';
 import { ownItems } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../lists/columns/clients.js';
+import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.js';
+import { currentConsumers } from '../lists/unseen-consumers.js';
 import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
 
 const allColumns = { ...consumerColumns, ...ownConsumerColumns };

@@ -1,10 +1,10 @@
 import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag } from '../cli/flags/input.js';
-import { pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { UsageError } from '../errors.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
+import { pickColumns, refuseColumns } from '../lists/rows-over-http.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 const columns: Readonly<Record<string, (feature: DeprecatedFeature) => Term>> = {

@@ -3,9 +3,9 @@ import { exchangeItems } from '../api/topology.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { exchangeColumns } from '../cli/support/columns/exchanges-and-bindings.js';
-import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import type { Result } from '../format/result.js';
+import { exchangeColumns } from '../lists/columns/exchanges-and-bindings.js';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
 
 export default class ListExchanges extends ListCommand<typeof ListExchanges> {
   static override readonly section = 'observability_and_health_checks';

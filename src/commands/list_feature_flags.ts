@@ -1,9 +1,9 @@
 import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns } from '../cli/support/rows-over-http.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
+import { pickColumns } from '../lists/rows-over-http.js';
 
 const columns: Readonly<Record<string, (flag: FeatureFlag) => Term>> = {
   name: ({ name = '' }) => new Atom(name),

@@ -3,9 +3,9 @@ import { printJson } from '../api/json.js';
 import { listGlobalParameters } from '../api/parameters.js';
 import { getCurrentUser } from '../api/users.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { formerAtoms } from '../cli/support/former-atoms.js';
 import { reportHidden } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
+import { formerAtoms } from '../lists/former-atoms.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {

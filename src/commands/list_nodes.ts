@@ -1,10 +1,10 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns } from '../cli/support/rows-over-http.js';
 import type { NodeRow } from '../describe/node-list.js';
 import { folded } from '../format/prose.js';
 import { type Result, unknownCell } from '../format/result.js';
 import { visible } from '../format/visible.js';
+import { pickColumns } from '../lists/rows-over-http.js';
 
 const all: readonly (keyof NodeRow)[] = [
   ...(['name', 'state', 'version', 'uptime', 'memory_used', 'memory_limit', 'memory_percent'] as const),

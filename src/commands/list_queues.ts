@@ -2,12 +2,14 @@ import { listNodes } from '../api/nodes.js';
 import type { Queue } from '../api/queues.js';
 import { collectItems, mapBatches } from '../async/items.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
+import { withFailureHint } from '../cli/fallback/node-tool.js';
 import { columnsOf, flag, vhost } from '../cli/flags/input.js';
 import type { ListOptions } from '../cli/flags/list.js';
 import { allVhosts } from '../cli/flags/scripts.js';
 import { groupShards } from '../cli/flags/topology.js';
-import { withFailureHint } from '../cli/node-tool.js';
-import { invokedTool } from '../cli/program.js';
+import { invokedTool } from '../cli/process/program.js';
+import type { Cluster } from '../cluster/cluster.js';
+import type { Result } from '../format/result.js';
 import {
   hasExactArguments,
   httpFields,
@@ -15,12 +17,10 @@ import {
   queueColumns,
   queuesWithTotals,
   requireStatistics,
-} from '../cli/support/columns/queues.js';
-import { requireRates } from '../cli/support/columns/rates.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
-import { confirmingZeros } from '../cli/support/unseen-consumers.js';
-import type { Cluster } from '../cluster/cluster.js';
-import type { Result } from '../format/result.js';
+} from '../lists/columns/queues.js';
+import { requireRates } from '../lists/columns/rates.js';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../lists/rows-over-http.js';
+import { confirmingZeros } from '../lists/unseen-consumers.js';
 import { quorumQueueHintFor } from '../queues/mirroring.js';
 import { groupQueues, withShardsGrouped } from '../queues/shards.js';
 import { hasFeature } from '../versions/capabilities.js';

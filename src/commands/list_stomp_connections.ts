@@ -1,9 +1,9 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
-import { listPluginConnections } from '../cli/support/client-connections.js';
-import { stompColumns } from '../cli/support/columns/clients.js';
-import { pickColumns, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import type { Result } from '../format/result.js';
+import { listPluginConnections } from '../lists/client-connections.js';
+import { stompColumns } from '../lists/columns/clients.js';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections> {

@@ -1,10 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { onlyOnNodeColumns } from '../cli/support/columns/http-column.js';
-import { pickColumns } from '../cli/support/rows-over-http.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { onlyOnNodeColumns } from '../lists/columns/http-column.js';
+import { pickColumns } from '../lists/rows-over-http.js';
 
 const columns = onlyOnNodeColumns('stream', 'reference', 'partition_index', 'consumers');
 

@@ -1,10 +1,10 @@
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { fetchStreamClients } from '../cli/support/client-connections.js';
-import { streamConsumerColumns } from '../cli/support/columns/streams.js';
-import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../cli/support/rows-over-http.js';
 import type { Result } from '../format/result.js';
+import { fetchStreamClients } from '../lists/client-connections.js';
+import { streamConsumerColumns } from '../lists/columns/streams.js';
+import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.js';
 
 const allColumns = Object.keys(streamConsumerColumns);
 

@@ -1,9 +1,9 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf, flag, seconds, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { pickColumns } from '../cli/support/rows-over-http.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
+import { pickColumns } from '../lists/rows-over-http.js';
 
 /** The node tool decides which of these columns its version supports. */
 const columns = Object.fromEntries(

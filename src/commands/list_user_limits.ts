@@ -4,7 +4,7 @@ import { mapNotFound, noSuchUser } from '../api/refusals.js';
 import { getUser } from '../api/users.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, option, withDefault } from '../cli/flags/input.js';
-import { explainUnsupportedUserLimits } from '../cli/support/explain-errors.js';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
 import { type Result, value } from '../format/result.js';
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {

@@ -1,7 +1,7 @@
 import { listUsers, tagsOf } from '../api/users.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { formerAtoms } from '../cli/support/former-atoms.js';
 import type { Result } from '../format/result.js';
+import { formerAtoms } from '../lists/former-atoms.js';
 
 export default class ListUsers extends ListCommand<typeof ListUsers> {
   static override readonly section = 'user_management';

@@ -4,7 +4,7 @@ import { checkVhost } from '../api/vhosts.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { flag, overriddenBy, vhost } from '../cli/flags/input.js';
 import { allVhosts } from '../cli/flags/scripts.js';
-import { okValue } from '../cli/support/ok-value.js';
+import { okValue } from '../cli/printing/ok-value.js';
 import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
 import type { Result } from '../format/result.js';
 

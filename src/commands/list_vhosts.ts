@@ -2,10 +2,10 @@ import { tagsOf } from '../api/users.js';
 import { listVhosts, type Vhost } from '../api/vhosts.js';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../cli/support/rows-over-http.js';
 import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../lists/rows-over-http.js';
 import { type Feature, hasFeature } from '../versions/capabilities.js';
 
 const columns: Readonly<Record<string, (vhost: Vhost) => Term>> = {

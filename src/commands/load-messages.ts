@@ -1,8 +1,8 @@
 import { open } from 'node:fs/promises';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { flag, option, optional, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
 import { amqpUrl } from '../cli/flags/queues.js';
-import { httpTo } from '../cli/support/access.js';
 import { timeoutInMs } from '../cluster/node-clients.js';
 import { UsageError } from '../errors.js';
 import { counted } from '../format/prose.js';

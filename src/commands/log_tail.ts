@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { integer } from '../cli/flags/input.js';
-import { consoleTail, hideInLog } from '../cli/support/log-lines.js';
+import { consoleTail, hideInLog } from '../cluster/log-lines.js';
 import type { Result } from '../format/result.js';
 
 export default class LogTail extends NodeToolCommand<typeof LogTail> {

@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { seconds } from '../cli/flags/input.js';
-import { consoleStream, hideInLog } from '../cli/support/log-lines.js';
+import { consoleStream, hideInLog } from '../cluster/log-lines.js';
 import type { Result } from '../format/result.js';
 
 export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {

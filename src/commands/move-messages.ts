@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import {
   flag,
   naming,
@@ -12,7 +13,6 @@ import {
 import { overrideFlags } from '../cli/flags/operations.js';
 import { amqpUrl } from '../cli/flags/queues.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
-import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { moveCommand } from '../operations/move-messages/entry.js';
 import { parseMoveInput } from '../operations/move-messages/options.js';

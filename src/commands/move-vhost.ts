@@ -1,9 +1,9 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { flag, option, parseWholeDuration, vhost } from '../cli/flags/input.js';
 import { overrideFlags, runFlags } from '../cli/flags/operations.js';
 import { amqpUrl } from '../cli/flags/queues.js';
 import { commandOption, integerOption, rollingArguments } from '../cli/flags/rolling.js';
-import { httpTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { checkVhostMoveOptions, vhostMoveCommand } from '../operations/move-vhost/entry.js';
 import { vhostMoveOverrides } from '../operations/move-vhost/spec.js';

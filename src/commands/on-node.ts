@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { onManyNodes } from '../cli/declaration/many-nodes.js';
+import { passThroughTool } from '../cli/fallback/node-tool.js';
 import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/flags/input.js';
-import { onManyNodes } from '../cli/many-nodes.js';
-import { passThroughTool } from '../cli/node-tool.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { commandToType } from '../text/advice.js';

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { createCommandTable } from '../cli/command-table.js';
 import { oneOf, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
+import { createCommandTable } from '../cli/parsing/command-table.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 import { nearest } from '../text/nearest.js';

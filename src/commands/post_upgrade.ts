@@ -1,6 +1,6 @@
 import { rebalanceLeaders } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
 import type { Result } from '../format/result.js';
 
 export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {

@@ -1,15 +1,15 @@
 import { purgeQueue } from '../api/queues.js';
 import { isFound, withRefusalExitCode } from '../api/refusals.js';
+import { requireNameOrPattern } from '../changes/change-matches.js';
+import { purgeMatchingQueues } from '../changes/matching-queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
 import { ifExists } from '../cli/flags/scripts.js';
 import { pattern } from '../cli/flags/topology.js';
-import { requireNameOrPattern } from '../cli/support/change-matches.js';
-import { namedMessages } from '../cli/support/deletion-losses.js';
-import { noSuchQueue, requireQueueGone } from '../cli/support/explain-errors.js';
-import { purgeMatchingQueues } from '../cli/support/matching-queues.js';
+import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { nothing, type Result } from '../format/result.js';
+import { namedMessages } from '../losses/deletion-losses.js';
 import type { Loss } from '../queues/loss.js';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {

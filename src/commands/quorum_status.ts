@@ -1,7 +1,7 @@
 import { quorumStatus } from '../api/queues.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { explainQuorumRefusal } from '../cli/support/explain-errors.js';
+import { explainQuorumRefusal } from '../cluster/explain-errors.js';
 import { NotOverHttp, PartlyOverHttp } from '../errors.js';
 import { Atom, type Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { argument, flag, oneOf, option, optional, rabbitctlOnly, seconds, withAction } from '../cli/flags/input.js';
-import { httpTo } from '../cli/support/access.js';
-import { overrides } from '../cluster/runs/run-options.js';
+import { overrides } from '../cluster/stored-runs/run-options.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

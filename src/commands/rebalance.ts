@@ -1,7 +1,7 @@
 import { rebalanceLeaders } from '../api/queues.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
 import { option, text } from '../cli/flags/input.js';
-import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { DataError, NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/declaration/access.js';
 import {
   customCommandFlags,
   keepConnections,
@@ -7,7 +8,6 @@ import {
   runFlags,
   timeoutFlag,
 } from '../cli/flags/operations.js';
-import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { removeNodeSpec } from '../operations/remove-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';

@@ -1,7 +1,7 @@
 import { allGiven } from '../api/given.js';
+import { lossesOfUnmirroring } from '../changes/policy-writes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { lossesOfUnmirroring } from '../cli/support/policy-writes.js';
 import { hiddenVhostsGap } from '../cluster/visibility.js';
 import { nothing, type Result } from '../format/result.js';
 import type { Loss } from '../queues/loss.js';

@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, rootSshTo } from '../cli/declaration/access.js';
 import { rabbitctlOnly } from '../cli/flags/input.js';
 import {
   keepConnections,
@@ -9,7 +10,6 @@ import {
   timeoutFlag,
 } from '../cli/flags/operations.js';
 import { nameListOption } from '../cli/flags/rolling.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { repairOperation } from '../operations/repair-node/entry.js';
 import { repairNodeSpec } from '../operations/repair-node/spec.js';

@@ -1,4 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.js';
 import {
   customCommandFlags,
   keepConnections,
@@ -8,7 +9,6 @@ import {
   syncCookie,
   timeoutFlag,
 } from '../cli/flags/operations.js';
-import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { replaceNodeSpec } from '../operations/replace-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
 import { nodeArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { restartNodeSpec } from '../operations/restart-node/spec.js';
 import { validateNodeInput } from '../runs/options/node-arguments.js';

@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
 import { overrideFlags, restoreArguments, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { rollingFlags } from '../cli/flags/rolling.js';
-import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { runRestore } from '../operations/restore/entry.js';
 import { restoreSpec } from '../operations/restore/spec.js';

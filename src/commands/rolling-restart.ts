@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
 import { belongsTo, flag, option, rabbitctlOnly } from '../cli/flags/input.js';
 import { overrideFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { rollingRestartSpec } from '../operations/rolling-restart/spec.js';
 import { checkOptions } from '../runs/options/operation-flags.js';

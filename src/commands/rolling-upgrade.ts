@@ -1,10 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, rootSshTo } from '../cli/declaration/access.js';
 import { grouped } from '../cli/flags/groups.js';
 import { flag, oneOf, option, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.js';
 import { overrideFlags } from '../cli/flags/operations.js';
 import { conversionFlags } from '../cli/flags/queues.js';
 import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import { httpTo, rootSshTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { chooseTarget } from '../operations/rolling-upgrade/choose-target.js';

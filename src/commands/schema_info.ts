@@ -1,6 +1,6 @@
 import { NodeToolCommand } from '../cli/base-command.js';
 import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns } from '../cli/support/rows-over-http.js';
+import { pickColumns } from '../lists/rows-over-http.js';
 
 /** Mnesia's info keys of a table. */
 const names = [

@@ -1,9 +1,9 @@
 import { putGlobalParameter } from '../api/parameters.js';
 import { withRefusalExitCode } from '../api/refusals.js';
+import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../changes/links.js';
+import { setThroughStdin } from '../changes/secret-parameter.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../cli/support/links.js';
-import { setThroughStdin } from '../cli/support/secret-parameter.js';
 import { nothing, type Result } from '../format/result.js';
 import { hideInJson, isSecretKey } from '../text/hide-secrets.js';
 

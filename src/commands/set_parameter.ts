@@ -1,13 +1,13 @@
 import type { JsonCommandArgument } from '../api/json.js';
 import { putParameter } from '../api/parameters.js';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
+import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../changes/links.js';
+import { lossesOfParameter, unlessInvalid } from '../changes/policy-writes.js';
+import { setThroughStdin } from '../changes/secret-parameter.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
 import { json, jsonText, text, vhost } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { evaluateOnAnyNode } from '../cli/support/evaluate.js';
-import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../cli/support/links.js';
-import { lossesOfParameter, unlessInvalid } from '../cli/support/policy-writes.js';
-import { setThroughStdin } from '../cli/support/secret-parameter.js';
 import { fallBackIfForbidden } from '../cluster/fallback.js';
 import { nothing, type Result } from '../format/result.js';
 import type { Loss } from '../queues/loss.js';

@@ -2,8 +2,8 @@ import { explainRejectedPermission, putPermission } from '../api/permissions.js'
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { permissionLosses } from '../cli/support/permission-losses.js';
 import { nothing, type Result } from '../format/result.js';
+import { permissionLosses } from '../losses/permission-losses.js';
 import type { Loss } from '../queues/loss.js';
 import { permissionChangeText } from '../versions/permission-changes.js';
 

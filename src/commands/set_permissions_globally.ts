@@ -5,10 +5,10 @@ import { getVhost, listVhosts } from '../api/vhosts.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { withPartialProgress } from '../cli/support/explain-errors.js';
-import { permissionLosses } from '../cli/support/permission-losses.js';
+import { withPartialProgress } from '../cluster/explain-errors.js';
 import { DataError, NotOverHttp, Unavailable } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
+import { permissionLosses } from '../losses/permission-losses.js';
 import type { Loss } from '../queues/loss.js';
 import { permissionChangeText } from '../versions/permission-changes.js';
 

@@ -1,9 +1,9 @@
 import { parsePolicy, putPolicy } from '../api/policies.js';
+import { explainRefusedPolicy, lossesOfSetting } from '../changes/policy-writes.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { naming } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
-import { explainRefusedPolicy, lossesOfSetting } from '../cli/support/policy-writes.js';
 import { nothing, type Result } from '../format/result.js';
 import type { Loss } from '../queues/loss.js';
 

@@ -4,7 +4,7 @@ import { mapNotFound, noSuchUser, withRefusalExitCode } from '../api/refusals.js
 import { getUser } from '../api/users.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { json, text } from '../cli/flags/input.js';
-import { explainUnsupportedUserLimits } from '../cli/support/explain-errors.js';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
 import { nothing, type Result } from '../format/result.js';
 
 export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {

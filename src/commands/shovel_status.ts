@@ -1,11 +1,11 @@
 import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { mapsAsRows } from '../cli/support/rows-over-http.js';
 import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
 import { closedVhostsGap, hiddenVhostsGap, reportHidden, vhostsOfHiddenShovels } from '../cluster/visibility.js';
 import { NotOverHttp } from '../errors.js';
 import type { Properties, Term } from '../format/erlang/term.js';
 import type { Result } from '../format/result.js';
+import { mapsAsRows } from '../lists/rows-over-http.js';
 import { hasFeature } from '../versions/capabilities.js';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {

@@ -1,8 +1,8 @@
 import { noSuchMember, shrinkOnNode } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
 import { flag, text } from '../cli/flags/input.js';
-import { runWithUnknownOutcome } from '../cli/support/unknown-outcome.js';
 import { NotOverHttp } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { hasFeature } from '../versions/capabilities.js';

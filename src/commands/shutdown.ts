@@ -18,6 +18,6 @@ export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
   static override examples = ['rabbitctl -n rabbit@mq1 shutdown'];
 
   override async sideEffects() {
-    return (await import('../cli/support/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
+    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
   }
 }

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { ownerSshTo, runDetection } from '../cli/declaration/access.js';
 import { rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags } from '../cli/flags/operations.js';
-import { ownerSshTo, runDetection } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
 import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
 import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import { httpTo, ownerSshTo } from '../cli/support/access.js';
 import type { Result } from '../format/result.js';
 import { stopClusterSpec } from '../operations/stop-cluster/spec.js';
 import { checkOptions } from '../runs/options/operation-flags.js';

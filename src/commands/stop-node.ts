@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { ownerSshTo, runDetection } from '../cli/declaration/access.js';
 import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
 import { customCommandFlags, keepConnections, overrideFlags } from '../cli/flags/operations.js';
-import { ownerSshTo, runDetection } from '../cli/support/access.js';
-import { allowing, stopOverrides } from '../cluster/runs/run-options.js';
+import { allowing, stopOverrides } from '../cluster/stored-runs/run-options.js';
 import type { Result } from '../format/result.js';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {

@@ -16,6 +16,6 @@ export default class Stop extends NodeToolCommand<typeof Stop> {
   static override examples = ['rabbitctl -n rabbit@mq1 stop'];
 
   override async sideEffects() {
-    return (await import('../cli/support/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
+    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
   }
 }

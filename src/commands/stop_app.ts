@@ -14,6 +14,6 @@ export default class StopApp extends NodeToolCommand<typeof StopApp> {
   static override examples = ['rabbitctl -n rabbit@mq2 stop_app'];
 
   override async sideEffects() {
-    return (await import('../cli/support/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
+    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
   }
 }

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { duration, text } from '../cli/flags/input.js';
-import { clientVersion } from '../cli/program.js';
+import { clientVersion } from '../cli/process/program.js';
 import type { Result } from '../format/result.js';
 
 export default class SupportBundle extends BaseCommand<typeof SupportBundle> {

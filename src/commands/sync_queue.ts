@@ -2,7 +2,7 @@ import { getQueue, synchroniseQueue } from '../api/queues.js';
 import { mapNotFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { text, vhost } from '../cli/flags/input.js';
-import { noSuchQueue } from '../cli/support/explain-errors.js';
+import { noSuchQueue } from '../cluster/explain-errors.js';
 import { DataError, UsageError } from '../errors.js';
 import { nothing, type Result } from '../format/result.js';
 import { declareQuorumCommand } from '../queues/mirroring.js';

@@ -1,7 +1,7 @@
 import { isFound } from '../api/refusals.js';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
 import { vhost } from '../cli/flags/input.js';
-import { okValue } from '../cli/support/ok-value.js';
+import { okValue } from '../cli/printing/ok-value.js';
 import { changeVhost } from '../cluster/vhosts.js';
 import type { Result } from '../format/result.js';
 

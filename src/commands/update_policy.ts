@@ -1,11 +1,11 @@
 import { printJson } from '../api/json.js';
+import { changeMatches, type Match, requireNameOrPattern } from '../changes/change-matches.js';
+import { policyLosses } from '../changes/policy-writes.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
 import { flag, integer, naming, optional, optionalVhost, rabbitctlOnly, text } from '../cli/flags/input.js';
 import { allowMessageLoss } from '../cli/flags/scripts.js';
 import { settingFlags } from '../cli/flags/settings.js';
 import { pattern } from '../cli/flags/topology.js';
-import { changeMatches, type Match, requireNameOrPattern } from '../cli/support/change-matches.js';
-import { policyLosses } from '../cli/support/policy-writes.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 import { policyKeys } from '../versions/refusals/accepted-keys.js';

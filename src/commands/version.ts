@@ -1,8 +1,8 @@
 import { getOverview } from '../api/overview.js';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { onManyNodes } from '../cli/declaration/many-nodes.js';
 import { flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { onManyNodes } from '../cli/many-nodes.js';
-import { type ClientVersion, clientVersion } from '../cli/program.js';
+import { type ClientVersion, clientVersion } from '../cli/process/program.js';
 import { UsageError } from '../errors.js';
 import { type Result, value } from '../format/result.js';
 

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { BaseCommand, type Needs } from '../cli/base-command.js';
+import { httpTo } from '../cli/declaration/access.js';
 import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly } from '../cli/flags/input.js';
-import { httpTo } from '../cli/support/access.js';
 import { UsageError } from '../errors.js';
 import type { Result } from '../format/result.js';
 

@@ -10,7 +10,7 @@ import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } f
 import { listQueues, type Queue } from '../api/queues.js';
 import { getCurrentUser } from '../api/users.js';
 import { collectItems } from '../async/items.js';
-import { type ConversionChoices, queueTypeFor } from '../cluster/runs/run-options.js';
+import { type ConversionChoices, queueTypeFor } from '../cluster/stored-runs/run-options.js';
 import { canSeeAllObjects } from '../cluster/visibility.js';
 import { visible } from '../format/visible.js';
 import { keysFor, patternMatches } from '../queues/policies.js';

@@ -1,7 +1,7 @@
 import type { Fields, ObjectKind } from '../api/definitions.js';
 import type { Queue } from '../api/queues.js';
-import { runParameters } from '../cluster/runs/lock-record.js';
-import { belongsToMigration } from '../cluster/runs/migration-objects.js';
+import { runParameters } from '../cluster/stored-runs/lock-record.js';
+import { belongsToMigration } from '../cluster/stored-runs/migration-objects.js';
 import { entrancePattern } from '../queues/rules/entrance.js';
 import { isBuiltInExchange } from './import-obstacles.js';
 import { belongsToLink } from './link-exchanges.js';

@@ -6,7 +6,7 @@ import type { Binding } from '../api/topology.js';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.js';
 import { isOutOfService, type ScannedQueue } from '../checks/facts/queue-scan.js';
 import { type AnsweringNode, withApi } from '../checks/facts/snapshot.js';
-import { checkQueue } from '../checks/queues/queues.js';
+import { checkQueue } from '../checks/queue-health/queues.js';
 import type { Cluster } from '../cluster/cluster.js';
 import { requireVisibility } from '../cluster/visibility.js';
 import type { Settings } from '../config/settings.js';

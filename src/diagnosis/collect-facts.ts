@@ -11,7 +11,7 @@ import { readClusterId } from '../checks/nodes/cluster-id.js';
 import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
 import type { Cluster, Node } from '../cluster/cluster.js';
 import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';
-import { machineLockOf } from '../cluster/runs/lock-record.js';
+import { machineLockOf } from '../cluster/stored-runs/lock-record.js';
 import { isFullName } from '../config/addresses.js';
 import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
 import { nodeBroker } from '../machines/broker/broker-service.js';

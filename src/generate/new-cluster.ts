@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
 import { objectKinds } from '../api/definitions.js';
 import { printJson } from '../api/json.js';
-import { runParameters } from '../cluster/runs/lock-record.js';
-import { hasMigration, withoutMigration } from '../cluster/runs/migration-objects.js';
+import { runParameters } from '../cluster/stored-runs/lock-record.js';
+import { hasMigration, withoutMigration } from '../cluster/stored-runs/migration-objects.js';
 import { DefinedObjects } from '../definitions/defined-objects.js';
 import { withoutUndefinedType } from '../definitions/import.js';
 import { findObstacles, obstacleText } from '../definitions/import-obstacles.js';

@@ -17,11 +17,11 @@ import {
   planParameter,
   thisOwner,
   vhostMovesParameter,
-} from '../cluster/runs/lock-record.js';
-import { storedMigration } from '../cluster/runs/migration-objects.js';
-import { unpacked } from '../cluster/runs/packed-records.js';
-import { commandOf, type RunKind } from '../cluster/runs/run-kind.js';
-import { parseVhostMoves, type VhostMove } from '../cluster/runs/vhost-moves.js';
+} from '../cluster/stored-runs/lock-record.js';
+import { storedMigration } from '../cluster/stored-runs/migration-objects.js';
+import { unpacked } from '../cluster/stored-runs/packed-records.js';
+import { commandOf, type RunKind } from '../cluster/stored-runs/run-kind.js';
+import { parseVhostMoves, type VhostMove } from '../cluster/stored-runs/vhost-moves.js';
 import { CliError, DataError, Interrupted, NotPermitted } from '../errors.js';
 import { commandToType, lines } from '../text/advice.js';
 

@@ -1,7 +1,7 @@
 import { answering, membersOf, type NodeAnswers } from '../checks/facts/snapshot.js';
 import type { HealthFinding } from '../checks/finding.js';
-import { type GivenUp, readGivenUp } from '../cluster/runs/given-up.js';
-import { givenUpParameter } from '../cluster/runs/lock-record.js';
+import { type GivenUp, readGivenUp } from '../cluster/stored-runs/given-up.js';
+import { givenUpParameter } from '../cluster/stored-runs/lock-record.js';
 import { hasBroker, type NodeFacts } from '../diagnosis/facts.js';
 import { givenUpBy, mayHaveOldData } from '../diagnosis/given-up.js';
 import { explanation } from '../diagnosis/incident.js';

@@ -2,9 +2,9 @@ import { listVhostLimits } from '../api/limits.js';
 import { firstNode } from '../checks/facts/node-queries.js';
 import type { Snapshot } from '../checks/facts/snapshot.js';
 import { type HealthFinding, type HealthNote, type Outcome, outcome, subjectsNamed } from '../checks/finding.js';
-import { commandsWithoutLock } from '../cluster/runs/migration-objects.js';
-import { replacesQueues } from '../cluster/runs/run-kind.js';
-import { openingCommand, type VhostMove, whyClosed } from '../cluster/runs/vhost-moves.js';
+import { commandsWithoutLock } from '../cluster/stored-runs/migration-objects.js';
+import { replacesQueues } from '../cluster/stored-runs/run-kind.js';
+import { openingCommand, type VhostMove, whyClosed } from '../cluster/stored-runs/vhost-moves.js';
 import { commandInCluster, commandToType, lines } from '../text/advice.js';
 import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.js';
 

@@ -1,7 +1,7 @@
 import type { Queue } from '../api/queues.js';
 import { type HealthNote, isShortLived, type QueueId, queueSubjects } from '../checks/finding.js';
 import { joinQueues } from '../checks/queue-list.js';
-import { temporaryPrefix } from '../cluster/runs/migration-objects.js';
+import { temporaryPrefix } from '../cluster/stored-runs/migration-objects.js';
 import { reasonToStay } from '../queues/quorum/convert.js';
 import { changeQueueCommand } from '../queues/rules/arguments.js';
 import { lines } from '../text/advice.js';

@@ -1,4 +1,4 @@
-/** What a command would delete. `src/cli/loss-gate.ts` prints it, and asks or refuses. */
+/** What a command would delete. `src/cli/running/loss-gate.ts` prints it, and asks or refuses. */
 export interface Loss {
   /** `queue "orders" in virtual host "shop"`. */
   readonly object: string;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/bridge.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
 import { table } from './world.js';
 
 const rows: readonly (readonly [string, string | undefined, string])[] = [

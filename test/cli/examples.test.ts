@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { NodeToolCommand } from '../../src/cli/base-command.js';
-import { splitCommandLine } from '../../src/cli/bridge.js';
 import { isCaption } from '../../src/cli/help/help.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import { instanceOf } from '../commands/fakes.js';
 import { commands, table } from '../surface/snapshot.js';
 import { commandLinesIn } from './example-words.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test, vi } from 'vitest';
-import { redirectToFile, writeFileAtomically } from '../../src/cli/support/definitions-file.js';
+import { redirectToFile, writeFileAtomically } from '../../src/definitions/definitions-file.js';
 import type { Sink } from '../../src/format/result.js';
 
 /** Simulates a disk that creates files slowly. */

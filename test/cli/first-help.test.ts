@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { commandsOfTool, findCommand } from '../../src/cli/command-table.js';
-import { withTargetHint } from '../../src/cli/failure.js';
+import { exitCodeExceptions, firstCommands, sectionNames } from '../../src/cli/declaration/topics.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
-import { exitCodeExceptions, firstCommands, sectionNames } from '../../src/cli/help/topics.js';
-import { tools } from '../../src/cli/program.js';
+import { commandsOfTool, findCommand } from '../../src/cli/parsing/command-table.js';
+import { withTargetHint } from '../../src/cli/printing/failure.js';
+import { tools } from '../../src/cli/process/program.js';
 import { emptyConfig } from '../../src/config/config-file.js';
 import { parseConfig } from '../../src/config/config-parser.js';
 import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';

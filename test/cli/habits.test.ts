@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { findCommand } from '../../src/cli/command-table.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { findCommand } from '../../src/cli/parsing/command-table.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import { run, table } from './world.js';
 
 /** What people type out of habit, and what the refusal must name. */

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { abortOnHangUp } from '../../src/cli/process.js';
+import { abortOnHangUp } from '../../src/cli/process/process.js';
 import { World } from './world.js';
 
 it.each([

@@ -2,10 +2,10 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { commandsOfTool } from '../../src/cli/command-table.js';
+import { guideOf, locateGuide } from '../../src/cli/declaration/topics.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
-import { guideOf, locateGuide } from '../../src/cli/help/topics.js';
-import { tools } from '../../src/cli/program.js';
+import { commandsOfTool } from '../../src/cli/parsing/command-table.js';
+import { tools } from '../../src/cli/process/program.js';
 import { commands, table } from '../surface/snapshot.js';
 import { root } from '../surface/source-imports.js';
 import { commandLinesIn } from './example-words.js';

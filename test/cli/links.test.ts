@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { tools } from '../../src/cli/program.js';
+import { tools } from '../../src/cli/process/program.js';
 import { installLinks } from '../../src/commands/install-links.js';
 import { toolScript } from '../../src/machines/broker/tool-script.js';
 import { builtTool } from './built-tool.js';

@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../src/cli/base-command.js';
-import type { CommandClass, Needs } from '../../src/cli/command.js';
+import type { CommandClass, Needs } from '../../src/cli/declaration/command.js';
 import { nothing } from '../../src/format/result.js';
 // oclif's parser takes its exit codes from the Config that was loaded last.
 import './world.js';

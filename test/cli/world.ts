@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
-import { createCommandTable } from '../../src/cli/command-table.js';
 import { main } from '../../src/cli/main.js';
-import type { CliProcess } from '../../src/cli/process.js';
+import { createCommandTable } from '../../src/cli/parsing/command-table.js';
+import type { CliProcess } from '../../src/cli/process/process.js';
 import { sourceConfig } from '../helpers/sources.js';
 
 export const table = createCommandTable(await sourceConfig());

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/bridge.js';
-import { parseInput } from '../../src/cli/parse.js';
-import { inSeveralHops, upgradeCommand } from '../../src/cluster/runs/command-line.js';
-import { queueTypeFor } from '../../src/cluster/runs/run-options.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
+import { inSeveralHops, upgradeCommand } from '../../src/cluster/stored-runs/command-line.js';
+import { queueTypeFor } from '../../src/cluster/stored-runs/run-options.js';
 import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
 import { commandLinesIn } from '../cli/example-words.js';

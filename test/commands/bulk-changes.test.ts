@@ -3,7 +3,7 @@ import { ApiRefused } from '../../src/api/errors.js';
 import { systemClock } from '../../src/async/clock.js';
 import { parseFilter } from '../../src/cli/flags/list.js';
 import { parseNamePattern, wildcardAdvice } from '../../src/cli/flags/name-pattern.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import deleteQueue from '../../src/commands/delete_queue.js';
 import deleteVhost from '../../src/commands/delete_vhost.js';
 import purgeQueue from '../../src/commands/purge_queue.js';

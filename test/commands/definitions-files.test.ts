@@ -7,9 +7,9 @@ import { text as textOf } from 'node:stream/consumers';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { jsonText } from '../../src/cli/flags/input.js';
-import { openDefinitions } from '../../src/cli/support/definitions-file.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';
+import { openDefinitions } from '../../src/definitions/definitions-file.js';
 import {
   fileSource,
   loadDefinitions,

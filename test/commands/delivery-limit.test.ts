@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import { jsonText } from '../../src/cli/flags/input.js';
 import dumpMessages from '../../src/commands/dump-messages.js';
 import getMessages from '../../src/commands/get_messages.js';

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
-import type { Arguments, CommandClass, Flags } from '../../src/cli/command.js';
+import type { Arguments, CommandClass, Flags } from '../../src/cli/declaration/command.js';
 import { CliError } from '../../src/errors.js';
 import { parseErlang } from '../../src/format/erlang/parse.js';
 import { formatterNames } from '../../src/format/formatter.js';

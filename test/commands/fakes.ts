@@ -1,8 +1,8 @@
 import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
 import { collectItems } from '../../src/async/items.js';
-import type { CommandClass, CommandInstance } from '../../src/cli/command.js';
-import type { NodeToolOptions } from '../../src/cli/context.js';
-import { acceptSideEffects } from '../../src/cli/loss-gate.js';
+import type { CommandClass, CommandInstance } from '../../src/cli/declaration/command.js';
+import type { NodeToolOptions } from '../../src/cli/declaration/context.js';
+import { acceptSideEffects } from '../../src/cli/running/loss-gate.js';
 import { CliError, NotFound } from '../../src/errors.js';
 import type { Result } from '../../src/format/result.js';
 import type { Loss } from '../../src/queues/loss.js';

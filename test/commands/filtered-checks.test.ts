@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { checkNames } from '../../src/checks/finding.js';
-import { quorumCritical } from '../../src/checks/queues/quorum.js';
+import { quorumCritical } from '../../src/checks/queue-health/quorum.js';
 import awaitQuorum from '../../src/commands/await_online_quorum_plus_one.js';
 import leaders from '../../src/commands/check_for_quorum_queues_without_an_elected_leader.js';
 import critical from '../../src/commands/check_if_node_is_quorum_critical.js';

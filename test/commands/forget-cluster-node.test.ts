@@ -1,13 +1,16 @@
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { CommandInstance } from '../../src/cli/command.js';
-import type { NodeToolOptions } from '../../src/cli/context.js';
-import { acceptSideEffects } from '../../src/cli/loss-gate.js';
-import { invokedTool } from '../../src/cli/program.js';
+import type { CommandInstance } from '../../src/cli/declaration/command.js';
+import type { NodeToolOptions } from '../../src/cli/declaration/context.js';
+import { invokedTool } from '../../src/cli/process/program.js';
+import { acceptSideEffects } from '../../src/cli/running/loss-gate.js';
 import ForgetClusterNode from '../../src/commands/forget_cluster_node.js';
 import { CheckFailed, Unavailable, UsageError } from '../../src/errors.js';
 import { fakeApi, instanceOf } from './fakes.js';
 
-vi.mock('../../src/cli/program.js', async (original) => ({ ...(await original<object>()), invokedTool: vi.fn() }));
+vi.mock('../../src/cli/process/program.js', async (original) => ({
+  ...(await original<object>()),
+  invokedTool: vi.fn(),
+}));
 vi.mock('../../src/cluster/discovery.js', () => ({
   isRunningViaTool: async ({ runs }: { runs: boolean }) => runs,
   sortedMembersViaTool: (node: { members(): Promise<readonly string[]> }) => node.members(),

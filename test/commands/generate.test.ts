@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
 import clientUris from '../../src/commands/generate/client-uris.js';
 import haproxy from '../../src/commands/generate/haproxy.js';

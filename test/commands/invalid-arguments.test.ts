@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { Config } from '@oclif/core';
 import { beforeAll, expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
-import { parseInput } from '../../src/cli/parse.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import { CliError } from '../../src/errors.js';
 import { instanceOf } from './fakes.js';
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import { NotOverHttp } from '../../src/errors.js';
 import { textOf } from '../format/printing.js';
 import { type Answers, type Done, runCommand } from './fakes.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { reportedFeatures } from '../../src/checks/features/features.js';
-import { staleMirrorsFinding } from '../../src/checks/queues/mirrors.js';
+import { staleMirrorsFinding } from '../../src/checks/queue-health/mirrors.js';
 import { jsonText } from '../../src/cli/flags/input.js';
 import importDefinitions from '../../src/commands/import_definitions.js';
 import setPolicy from '../../src/commands/set_policy.js';

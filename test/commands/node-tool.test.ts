@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import observer from '../../src/commands/observer.js';
 import postUpgrade from '../../src/commands/post_upgrade.js';
 import remoteShell from '../../src/commands/remote_shell.js';

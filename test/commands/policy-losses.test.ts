@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../src/async/clock.js';
-import type { CommandClass } from '../../src/cli/command.js';
+import { unreadPolicies } from '../../src/changes/policy-writes.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import { jsonText } from '../../src/cli/flags/input.js';
-import { unreadPolicies } from '../../src/cli/support/policy-writes.js';
 import clearOperatorPolicy from '../../src/commands/clear_operator_policy.js';
 import clearParameter from '../../src/commands/clear_parameter.js';
 import clearPolicy from '../../src/commands/clear_policy.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ApiRefused } from '../../src/api/errors.js';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import addMember from '../../src/commands/add_member.js';
 import cancelSyncQueue from '../../src/commands/cancel_sync_queue.js';
 import deleteMember from '../../src/commands/delete_member.js';

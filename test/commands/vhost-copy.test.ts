@@ -1,12 +1,15 @@
 import { describe, expect, it, vi } from 'vitest';
 import { importedLinkVerdicts } from '../../src/checks/preflight/imported-links.js';
-import { invokedTool } from '../../src/cli/program.js';
+import { invokedTool } from '../../src/cli/process/program.js';
 import { parseDefinitions } from '../../src/definitions/read-definitions.js';
 import { type Answer, broker } from '../cli/broker.js';
 import { run } from '../cli/world.js';
 import { fakeApi } from './fakes.js';
 
-vi.mock('../../src/cli/program.js', async (original) => ({ ...(await original<object>()), invokedTool: vi.fn() }));
+vi.mock('../../src/cli/process/program.js', async (original) => ({
+  ...(await original<object>()),
+  invokedTool: vi.fn(),
+}));
 
 const limits = { component: 'vhost-limits', name: 'limits', value: { 'max-queues': 9 } };
 const shovel = (uri: string, more: object = { 'src-queue': 'out' }) => ({

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import { outputPlan } from '../../src/cli/output-plan.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
+import { outputPlan } from '../../src/cli/printing/output-plan.js';
 import ListVhosts from '../../src/commands/list_vhosts.js';
 import { Float } from '../../src/format/erlang/term.js';
 import { formatterNames } from '../../src/format/formatter.js';

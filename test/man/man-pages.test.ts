@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { exitCodes } from '../../src/cli/help/topics.js';
+import { exitCodes } from '../../src/cli/declaration/topics.js';
 import { skipWithout } from '../helpers/skipping.js';
 import { tryRun } from '../lab/child-process.js';
 import { installMissing, labPackages, labUnavailable } from '../lab/debian-packages.js';

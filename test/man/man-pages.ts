@@ -1,8 +1,8 @@
-import type { CommandTable } from '../../src/cli/command-table.js';
+import { exitCodes, sections } from '../../src/cli/declaration/topics.js';
 import { globalFlags } from '../../src/cli/flags/global.js';
 import type { Flag } from '../../src/cli/flags/input.js';
 import { type HelpPage, helpPage, optionLine } from '../../src/cli/help/help.js';
-import { exitCodes, sections } from '../../src/cli/help/topics.js';
+import type { CommandTable } from '../../src/cli/parsing/command-table.js';
 import { filesAndVariables } from './facts.js';
 import { bold, section, tagged, text } from './roff.js';
 

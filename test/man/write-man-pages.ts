@@ -2,7 +2,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createCommandTable } from '../../src/cli/command-table.js';
+import { createCommandTable } from '../../src/cli/parsing/command-table.js';
 import { sourceConfig } from '../helpers/sources.js';
 import { manPages } from './man-pages.js';
 

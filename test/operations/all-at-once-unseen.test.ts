@@ -1,11 +1,11 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Member } from '../../src/cluster/runs/member.js';
+import type { Member } from '../../src/cluster/stored-runs/member.js';
 import { endedOf, openScene, patch } from './simulation/scene.js';
 
 const seen = vi.hoisted(() => ({ isLastBroker: (_name: string): boolean => false }));
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/reach/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   const unverified = { service: 'inactive', unverified: true, processes: 0, registered: false };
   const hidingLast = ({ service, ...member }: Member) => ({
@@ -18,8 +18,8 @@ vi.mock('../../src/runs/nodes/open-members.js', async () => {
       (await cluster.openSimulatedOutsiders(...given)).map(hidingLast),
   };
 });
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

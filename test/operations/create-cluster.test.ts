@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/runs/state-name.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
 import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
 import { endedOf, openScene, type Scene } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
@@ -19,12 +19,12 @@ vi.mock('node:fs', async (original) => {
     },
   };
 });
-vi.mock('../../src/runs/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/reach/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

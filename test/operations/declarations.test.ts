@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { defaultTimeouts } from '../../src/cluster/runs/state-name.js';
+import { defaultTimeouts } from '../../src/cluster/stored-runs/state-name.js';
 import { broker } from '../cli/broker.js';
 import { run } from '../cli/world.js';
 import { specs } from './specs.js';

@@ -1,16 +1,16 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/cluster/runs/run-options.js';
-import type { StateName } from '../../src/cluster/runs/state-name.js';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
 import { compareVersions } from '../../src/versions/capabilities.js';
 import { crash } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
 import { versionOf } from './simulation/world.js';
 
-vi.mock('../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

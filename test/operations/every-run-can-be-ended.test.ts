@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunKind } from '../../src/cluster/runs/run-kind.js';
+import type { RunKind } from '../../src/cluster/stored-runs/run-kind.js';
 import { FileError } from '../../src/errors.js';
 import { Journal } from '../../src/runs/records/journal.js';
 import { killColdBackup, killRestore, killShardedDeclaration, killShardedDeletion } from '../hosts/kills.js';
@@ -13,12 +13,12 @@ import { openScene, type Scene, type SceneOptions, statesOf } from './simulation
 import { killWayAtAnyStep } from './upgrade-via/kills.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/reach/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

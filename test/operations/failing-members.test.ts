@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { lockParameter, planParameter } from '../../src/cluster/runs/lock-record.js';
-import { NewerRecord, UnreadableRecord } from '../../src/cluster/runs/stored-version.js';
+import { lockParameter, planParameter } from '../../src/cluster/stored-runs/lock-record.js';
+import { NewerRecord, UnreadableRecord } from '../../src/cluster/stored-runs/stored-version.js';
 import { Locked } from '../../src/errors.js';
 import { recordedRuns } from '../../src/runs/records/journal.js';
 import { expectGone, fourth, mq1, mq2, mq3, mq4, open } from './remove-node-scene.js';
@@ -12,12 +12,12 @@ import { endedOf, openScene, type Scene } from './simulation/scene.js';
 import type { AnyOptions } from './specs.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/reach/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,16 +1,16 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../src/cluster/runs/lock-record.js';
-import type { StateName } from '../../src/cluster/runs/state-name.js';
+import { lockParameter } from '../../src/cluster/stored-runs/lock-record.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
 import { crash, powerOff, powerOn } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions, series } from './simulation/scene.js';
 import type { SimulatedNode } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

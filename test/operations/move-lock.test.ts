@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { TagNeeded } from '../../src/api/errors.js';
-import { thisOwner } from '../../src/cluster/runs/lock-record.js';
+import { thisOwner } from '../../src/cluster/stored-runs/lock-record.js';
 import { lockOfNewMove, lockOfOpenMove } from '../../src/operations/move-messages/lock.js';
 import { readProgress } from '../../src/operations/move-messages/move-run.js';
 import { type LockedRun, readBlockingLock } from '../../src/runs/lock/lock-kind.js';

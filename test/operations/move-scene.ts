@@ -1,7 +1,7 @@
 import type { RequestOptions } from '../../src/api/management-api.js';
 import type { Queue } from '../../src/api/queues.js';
 import type { Cluster } from '../../src/cluster/cluster.js';
-import type { RunNodes } from '../../src/cluster/runs/member.js';
+import type { RunNodes } from '../../src/cluster/stored-runs/member.js';
 import { NotFound } from '../../src/errors.js';
 import { parseMoveInput } from '../../src/operations/move-messages/options.js';
 import { moveMessages } from '../../src/operations/move-messages/procedure.js';

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { UnreadableRecord } from '../../src/cluster/runs/stored-version.js';
-import { parseVhostMoves } from '../../src/cluster/runs/vhost-moves.js';
+import { UnreadableRecord } from '../../src/cluster/stored-runs/stored-version.js';
+import { parseVhostMoves } from '../../src/cluster/stored-runs/vhost-moves.js';
 import { compareDefinitions } from '../../src/operations/move-vhost/compare.js';
 import { definitionVerdicts } from '../../src/operations/move-vhost/definition-checks.js';
 import type { Definitions } from '../../src/operations/move-vhost/definitions.js';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { commandOf } from '../../src/cluster/runs/run-kind.js';
+import { commandOf } from '../../src/cluster/stored-runs/run-kind.js';
 import { specs } from './specs.js';
 
 test.each(Object.values(specs))('the command of $kind has an option for each override', async ({ kind, overrides }) => {

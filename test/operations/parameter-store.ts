@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../../src/api/management-api.js';
 import { asRecord } from '../../src/api/shapes.js';
 import type { Clock } from '../../src/async/clock.js';
-import type { Member } from '../../src/cluster/runs/member.js';
+import type { Member } from '../../src/cluster/stored-runs/member.js';
 import { type CliError, NotFound } from '../../src/errors.js';
 
 /** Members that share one set of global parameters, as those of a cluster do. */

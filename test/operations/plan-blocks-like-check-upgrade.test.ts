@@ -1,7 +1,7 @@
 // Wherever check-upgrade blocks, every kind of plan blocks too.
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { ManagementApi } from '../../src/api/management-api.js';
-import type { Override } from '../../src/cluster/runs/run-options.js';
+import type { Override } from '../../src/cluster/stored-runs/run-options.js';
 import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.js';
 import { itemsByRequest } from '../helpers/items-by-request.js';
 import { answerOf } from './simulation/answers.js';
@@ -24,7 +24,7 @@ vi.mock('./simulation/answers.js', async (original) => {
   return { ...real, answerOf: changed };
 });
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/reach/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });

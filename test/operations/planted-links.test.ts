@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Member } from '../../src/cluster/runs/member.js';
+import type { Member } from '../../src/cluster/stored-runs/member.js';
 import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.js';
 import { restoreFiles } from '../../src/runs/backup-files/configuration.js';
 import { appendScript } from '../../src/runs/backup-files/node-data-scripts.js';

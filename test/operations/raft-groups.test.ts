@@ -2,11 +2,11 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { openScene } from './simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest';
-import type { RunOptions } from '../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.js';
 import { openScene, type Scene } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
 

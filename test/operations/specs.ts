@@ -1,4 +1,4 @@
-import type { RunKind } from '../../src/cluster/runs/run-kind.js';
+import type { RunKind } from '../../src/cluster/stored-runs/run-kind.js';
 import type { AddNodeOptions } from '../../src/operations/add-node/options.js';
 import { addNodeSpec } from '../../src/operations/add-node/spec.js';
 import { backupSpec } from '../../src/operations/backup/spec.js';

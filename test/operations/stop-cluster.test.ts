@@ -1,19 +1,19 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../src/cluster/runs/lock-record.js';
-import type { RunOptions } from '../../src/cluster/runs/run-options.js';
-import type { StateName } from '../../src/cluster/runs/state-name.js';
+import { lockParameter } from '../../src/cluster/stored-runs/lock-record.js';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
 import { ConfigError, NotPermitted } from '../../src/errors.js';
 import { powerOff } from './simulation/machine.js';
 import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/scene.js';
 import { serves } from './simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => {
+vi.mock('../../src/runs/reach/open-members.js', async () => {
   const cluster = await import('./simulation/simulated-cluster.js');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -7,11 +7,11 @@ import { endedOf, openScene, type Scene } from './simulation/scene.js';
 import { prepareWay, versionsIn, wayFrom } from './upgrade-via/way-scene.js';
 
 vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
 }));
 vi.mock('../../src/machines/packages/package-systems.js', async (original) => ({

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/bridge.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import { Interrupted, Unavailable } from '../../src/errors.js';
 import { type PassThroughResult, type Result, value } from '../../src/format/result.js';
 import { answerOf } from '../../src/output/catalogue.js';

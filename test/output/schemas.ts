@@ -1,7 +1,7 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import { expect } from 'vitest';
-import { splitCommandLine } from '../../src/cli/bridge.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import { answerOf, outputSchema, type SchemaPart } from '../../src/output/catalogue.js';
 import { formatOutput } from '../../src/output/print-output.js';
 import { table } from '../cli/world.js';

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { systemClock } from '../../src/async/clock.js';
-import { stopSideEffects } from '../../src/cli/support/stop-side-effects.js';
 import { NotPermitted } from '../../src/errors.js';
+import { stopSideEffects } from '../../src/losses/stop-side-effects.js';
 import { findBacklogs, type Stop } from '../../src/queues/stop-losses.js';
 import { type Answers, administrator, fakeApi } from '../commands/fakes.js';
 import { type Exposure, exposedLine } from './exposed-line.js';

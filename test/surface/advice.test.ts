@@ -1,9 +1,9 @@
 import * as ts from 'typescript/ast';
 import { describe, expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/bridge.js';
-import { allFlags } from '../../src/cli/command-syntax.js';
-import { requiresNodeName } from '../../src/cli/connect.js';
-import { parseInput } from '../../src/cli/parse.js';
+import { requiresNodeName } from '../../src/cli/connecting/connect.js';
+import { allFlags } from '../../src/cli/declaration/command-syntax.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
+import { parseInput } from '../../src/cli/parsing/parse.js';
 import { type AdviceOptions, commandToType } from '../../src/text/advice.js';
 import { commandLinesIn } from '../cli/example-words.js';
 import { type Advised, advisedCommands, placeOf, sample } from './advised-commands.js';

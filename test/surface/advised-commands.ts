@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 import * as ts from 'typescript/ast';
-import { commandOf } from '../../src/cluster/runs/run-kind.js';
+import { commandOf } from '../../src/cluster/stored-runs/run-kind.js';
 import { importsOf, parsed, root, sourceFiles } from './source-imports.js';
 
 /** Stands for every word that is known at run time only. */

@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { Command } from '@oclif/core';
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/command.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
 import { commands, table } from './snapshot.js';
 import { root } from './source-imports.js';
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { expect, it } from 'vitest';
 import { importsOfSources, loadedWith } from './source-imports.js';
 
@@ -33,11 +33,26 @@ const belowRuns = [
   'text/nearest.ts',
 ];
 
+/** The code that several commands share, by subject. It may use their `Context`. */
+const subjects = ['lists/', 'losses/', 'changes/', 'encryption/'];
+
+const belowSubjects = [
+  'cli/',
+  ...model,
+  'config/',
+  'api/',
+  'format/',
+  'errors.ts',
+  'async/items.ts',
+  'text/nearest.ts',
+];
+
 /** The imports that each folder may have (ARCHITECTURE.md). Types and `import()` count too. */
 const allowed: Readonly<Record<string, readonly string[]>> = {
   commands: [
     'amqp/',
     'cli/',
+    ...subjects,
     ...model,
     'config/',
     'api/',
@@ -56,8 +71,11 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'async/items.ts',
     'text/nearest.ts',
   ],
+  lists: [...belowSubjects, 'async/clock.ts', 'async/poll.ts'],
+  losses: ['changes/', ...belowSubjects],
+  changes: [...belowSubjects, 'async/clock.ts'],
+  encryption: belowSubjects,
   'cli/flags/settings.ts': ['api/json.ts'],
-  'cli/support': ['api/', 'async/clock.ts', 'async/poll.ts'],
   cli: [
     ...model,
     'config/',
@@ -91,7 +109,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     ...belowCluster,
   ],
   queues: ['cluster/', 'async/clock.ts', 'async/poll.ts', 'text/nearest.ts', ...belowCluster],
-  status: ['cluster/', ...belowCluster],
+  status: ['cluster/', 'async/clock.ts', 'async/poll.ts', ...belowCluster],
   'versions/khepri.ts': ['api/feature-flags.ts'],
   'versions/refusals': ['api/', 'text/nearest.ts'],
   cluster: ['config/', 'machines/', ...ssh, 'async/clock.ts', ...belowCluster],
@@ -198,9 +216,6 @@ const forAll = [
 /** The files of these folders need permission even to import each other. */
 const basics = ['async', 'system', 'text'];
 
-/** These count as `src/cli`: they describe command classes, and the command line loads them on demand. */
-const partsOfCli = ['src/cli/help', 'src/cli/completion'];
-
 /**
  * The places that may import each library. An unlisted library is a new dependency, which needs a reason in
  * ARCHITECTURE.md.
@@ -242,6 +257,13 @@ it('folders import only the folders that they are allowed to', () => {
 
 it('only errors.ts lies outside the folders', () => {
   expect([...sources.keys()].filter((file) => dirname(file) === 'src')).toEqual(['src/errors.ts']);
+});
+
+it('no two folders of code share a name', () => {
+  // The folders in src/commands are words of the command line.
+  const folders = new Set([...sources.keys()].map(dirname).filter((folder) => !folder.startsWith('src/commands/')));
+  const namesakes = Map.groupBy(folders, (folder) => basename(folder));
+  expect([...namesakes.values()].filter(({ length }) => length > 1)).toEqual([]);
 });
 
 it('no command imports another', () => {
@@ -291,9 +313,9 @@ it('the files of src/cli have no import cycles, even through types and import()'
   expect(circles(new Map(files.map(([file, imports]) => [file, imports.map(({ target }) => target)])))).toEqual([]);
 });
 
-it.each(['src/cli/base-command.ts', 'src/cli/support/'])('only commands import %s', (place) => {
-  const importers = [...sources].filter(([, all]) => all.some(({ target }) => target.startsWith(place)));
-  const others = importers.filter(([file]) => !file.startsWith('src/commands/') && !file.startsWith(place));
+it('only commands import the base of commands', () => {
+  const importers = [...sources].filter(([, all]) => all.some(({ target }) => target === 'src/cli/base-command.ts'));
+  const others = importers.filter(([file]) => !file.startsWith('src/commands/'));
   expect(others.map(([file]) => file)).toEqual([]);
 });
 
@@ -302,13 +324,7 @@ it('the folders of src have no import cycles, even for types', () => {
 });
 
 it('subfolders have no import cycles, with each other or with the files of their parent', () => {
-  expect(
-    circles(
-      folderGraph((file) =>
-        partsOfCli.includes(dirname(file)) ? 'src/cli' : dirname(file).replace(/^src\/ssh\/sudo$/, 'src/ssh'),
-      ),
-    ),
-  ).toEqual([]);
+  expect(circles(folderGraph((file) => dirname(file).replace(/^src\/ssh\/sudo$/, 'src/ssh')))).toEqual([]);
 });
 
 it("the filter for sudo's text has one entrance", () => {
@@ -330,7 +346,7 @@ it('node tools are called through node.tool(), except for discovery and streamed
       .includes('broker/rabbitmqctl.js');
   expect(importers('src/machines/broker/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
-    new Set(['src/cluster/broker-node.ts', 'src/cluster/discovery.ts', 'src/cli/node-tool.ts']),
+    new Set(['src/cluster/broker-node.ts', 'src/cluster/discovery.ts', 'src/cli/fallback/node-tool.ts']),
   );
   const addLongnames = outsideBroker.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);

@@ -13,5 +13,8 @@ it('src calls process.exit, which cuts piped output, only after a signal or a cr
     visit(parsed(file));
     return found;
   });
-  expect([...new Set(bad)]).toEqual(['src/cli/failure.ts: process.exit', 'src/cli/watchdog.ts: process.exit']);
+  expect([...new Set(bad)]).toEqual([
+    'src/cli/printing/failure.ts: process.exit',
+    'src/cli/process/watchdog.ts: process.exit',
+  ]);
 });

@@ -1,6 +1,6 @@
-import type { CommandTable } from '../../src/cli/command-table.js';
+import { sections } from '../../src/cli/declaration/topics.js';
 import { type HelpPage, helpPage, isCaption, RabbitHelp } from '../../src/cli/help/help.js';
-import { sections } from '../../src/cli/help/topics.js';
+import type { CommandTable } from '../../src/cli/parsing/command-table.js';
 import { examples } from '../hosts/example-story.js';
 
 /**

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { createCommandTable } from '../../src/cli/command-table.js';
+import { createCommandTable } from '../../src/cli/parsing/command-table.js';
 import { sourceConfig } from '../helpers/sources.js';
 import { differencesText } from './differences-text.js';
 import { parityText } from './parity-text.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { sections } from '../../src/cli/help/topics.js';
+import { sections } from '../../src/cli/declaration/topics.js';
 import * as errors from '../../src/errors.js';
 import { commands, help, helpTexts, inputs, table, tree } from './snapshot.js';
 

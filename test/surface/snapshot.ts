@@ -1,8 +1,8 @@
-import type { CommandClass } from '../../src/cli/command.js';
-import { createCommandTable } from '../../src/cli/command-table.js';
+import type { CommandClass } from '../../src/cli/declaration/command.js';
+import { sections } from '../../src/cli/declaration/topics.js';
 import type { Argument, Flag } from '../../src/cli/flags/input.js';
 import { RabbitHelp } from '../../src/cli/help/help.js';
-import { sections } from '../../src/cli/help/topics.js';
+import { createCommandTable } from '../../src/cli/parsing/command-table.js';
 import { sourceConfig } from '../helpers/sources.js';
 
 export const table = createCommandTable(await sourceConfig());

@@ -20,7 +20,7 @@ export function importsOfSources(): ReadonlyMap<string, readonly Import[]> {
   return new Map(sourceFiles().map((file) => [file, importsOf(file)]));
 }
 
-/** From the top of the repository: `src/cli/parse.ts`. */
+/** From the top of the repository: `src/cli/parsing/parse.ts`. */
 export function sourceFiles(): readonly string[] {
   return readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))

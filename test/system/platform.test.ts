@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { withQuotingHint } from '../../src/cli/failure.js';
-import { invokedTool, typedWords } from '../../src/cli/program.js';
-import { batchLink } from '../../src/cli/support/batch-link.js';
-import { defaultOptions, type RunOptions } from '../../src/cluster/runs/run-options.js';
+import { withQuotingHint } from '../../src/cli/printing/failure.js';
+import { batchLink } from '../../src/cli/process/batch-link.js';
+import { invokedTool, typedWords } from '../../src/cli/process/program.js';
+import { defaultOptions, type RunOptions } from '../../src/cluster/stored-runs/run-options.js';
 import { defaultConfigFile } from '../../src/config/config-file.js';
 import { cacheDirectory } from '../../src/config/private-file.js';
 import { parseToml } from '../../src/config/toml.js';

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { adviceRoute } from '../../src/cli/connect.js';
+import { adviceRoute } from '../../src/cli/connecting/connect.js';
 import type { GlobalFlags } from '../../src/cli/flags/global.js';
 import { globalFlags } from '../../src/cli/flags/global.js';
 import { emptyConfig } from '../../src/config/config-file.js';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { hideInLog } from '../../src/cli/support/log-lines.js';
-import { Terminal } from '../../src/cli/terminal.js';
+import { Terminal } from '../../src/cli/process/terminal.js';
+import { hideInLog } from '../../src/cluster/log-lines.js';
 import { fieldsText } from '../../src/definitions/differences.js';
 import { DataError } from '../../src/errors.js';
 import { errorText } from '../../src/format/error-text.js';

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { StateName } from '../../src/cluster/runs/state-name.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
 import type { RunEvent } from '../../src/runs/records/event.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';

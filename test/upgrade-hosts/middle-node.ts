@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { nodeStates } from '../../src/cluster/runs/state-name.js';
+import { nodeStates } from '../../src/cluster/stored-runs/state-name.js';
 import type { Lab } from '../lab/lab.js';
 import type { LabHost } from '../lab/lab-host.js';
 import { mirrorOnAllNodes } from '../traffic/mirror.js';

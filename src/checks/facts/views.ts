@@ -1,8 +1,8 @@
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { asRecord } from '../../api/shapes.js';
 import { hasBooted } from '../../cluster/booted.js';
-import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
+import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.js';
 import { requireEpmd, ToolCannotConnect } from '../../cluster/tool-connection.js';
 import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
 import { type BrokerProbe, isDown } from '../../machines/broker/broker-service.js';

@@ -5,7 +5,7 @@ import { type CountedQueue, type CountRequest, countMessages } from '../../queue
 import { runAsRoot } from '../../ssh/sudo.js';
 import { commandToType } from '../../text/advice.js';
 import { joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.js';
-import { hasStaleMirror } from '../queues/mirrors.js';
+import { hasStaleMirror } from '../queue-health/mirrors.js';
 import type { MemberSurvey } from '../survey/survey.js';
 import { disk } from './capacity.js';
 import { ownInstallation, reach } from './reach.js';

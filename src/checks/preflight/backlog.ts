@@ -1,4 +1,4 @@
-import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
 import { CliError, Interrupted } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
 import {

@@ -5,7 +5,7 @@ import { posix } from 'node:path';
 import { type Fields, objectKinds } from '../../api/definitions.js';
 import { asRecord } from '../../api/shapes.js';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { isCorrected } from '../../definitions/boot/correct.js';
 import { kindSpecs, listOf } from '../../definitions/document.js';
 import { typeOfQueue } from '../../queues/quorum/convert.js';

@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ClusterNode } from '../../api/nodes.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { commandToType } from '../../text/advice.js';
 import { megabytes } from '../../text/quantities.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';

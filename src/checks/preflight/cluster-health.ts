@@ -1,5 +1,5 @@
 import type { Queue } from '../../api/queues.js';
-import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
 import { asUnknown } from '../../errors.js';
 import { messagesText } from '../../queues/message-counts.js';
 import { commandToType, lines } from '../../text/advice.js';
@@ -14,9 +14,8 @@ import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../node
 import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.js';
 import { alarmFinding, clusterAlarms } from '../nodes/resources.js';
 import { checkVhosts } from '../nodes/vhosts.js';
-import { joinQueues } from '../queue-list.js';
-import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queues/mirrors.js';
-import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queues/queues.js';
+import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queue-health/mirrors.js';
+import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queue-health/queues.js';
 import {
   type CriticalQueue,
   checkMetadataStore,
@@ -24,8 +23,9 @@ import {
   initialSyncPending,
   metadataGroupProblem,
   metadataStoreFinding,
-} from '../queues/quorum.js';
-import { replicaAdvice } from '../queues/replica-commands.js';
+} from '../queue-health/quorum.js';
+import { replicaAdvice } from '../queue-health/replica-commands.js';
+import { joinQueues } from '../queue-list.js';
 import { isUnreplicated } from '../survey/exposed-consumers.js';
 import { askForPlan } from '../survey/plan-questions.js';
 import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import { askEngine, type ContainerFacts, inspectContainer } from '../../machines/broker/container-broker.js';
 import { engineOf } from '../../machines/containers/docker.js';

@@ -1,6 +1,6 @@
-import { flagsOf } from '../../cluster/runs/command-line.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { flagsOf } from '../../cluster/stored-runs/command-line.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Container } from '../../ssh/container.js';
 import { commandOnEngine, commandToType, lines } from '../../text/advice.js';

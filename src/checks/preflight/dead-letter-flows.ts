@@ -8,7 +8,7 @@ import { isAtLeastOnce } from '../../queues/quorum/settings.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { flowCounters, sampleQuery, samplesOf } from '../facts/flows.js';
-import { keepsDropping } from '../queues/queue-flow.js';
+import { keepsDropping } from '../queue-health/queue-flow.js';
 import { queueKey } from '../survey/queue-copies.js';
 
 /**

@@ -1,5 +1,5 @@
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.js';
 import { commandToType } from '../../text/advice.js';
 import { compareVersions } from '../../versions/capabilities.js';

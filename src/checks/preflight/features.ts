@@ -1,7 +1,7 @@
 import type { Consumer } from '../../api/connections.js';
-import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
 import { asUnknown } from '../../errors.js';
 import { comparePackageVersions } from '../../machines/packages/package-manager.js';

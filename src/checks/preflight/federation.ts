@@ -4,7 +4,7 @@ import { listNodes } from '../../api/nodes.js';
 import { getOverview } from '../../api/overview.js';
 import { getGlobalParameter } from '../../api/parameters.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { hiddenVhostsGap } from '../../cluster/visibility.js';
 import { asUnknown, CliError } from '../../errors.js';
 import { cleanupKey, type ExchangeLink, listExchangeLinks } from '../../queues/rules/exchange-links.js';

@@ -1,5 +1,5 @@
-import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { hasFeature, seriesOf } from '../../versions/capabilities.js';

@@ -1,7 +1,7 @@
 import { messagesText, totalMessages } from '../../queues/message-counts.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { joinNames, joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.js';
-import { maxAdvisedCommands, replicaCommand } from '../queues/replica-commands.js';
+import { maxAdvisedCommands, replicaCommand } from '../queue-health/replica-commands.js';
 import type { LeavingNode } from '../survey/joining-and-leaving.js';
 import { blocksRemoval, isOnlyOn, isReplicated, type QueueCopies } from '../survey/queue-copies.js';
 import type { MemberSurvey } from '../survey/survey.js';

@@ -1,6 +1,6 @@
 import { tagHint } from '../../api/errors.js';
-import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { type BrokerProbe, isKnownDown } from '../../machines/broker/broker-service.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';
 import type { Container } from '../../ssh/container.js';

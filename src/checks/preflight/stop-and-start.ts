@@ -1,5 +1,5 @@
 import { tagHint } from '../../api/errors.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { commandToType } from '../../text/advice.js';
 import { queueSubjects } from '../finding.js';

@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { lines } from '../../text/advice.js';
 import { type Feature, hasFeature } from '../../versions/capabilities.js';

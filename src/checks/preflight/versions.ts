@@ -1,6 +1,6 @@
-import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import { isErlangOnly } from '../../cluster/runs/run-options.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import { isErlangOnly } from '../../cluster/stored-runs/run-options.js';
 import { erlangRuntime, isErlangPackage } from '../../machines/packages/erlang-packages.js';
 import { comparePackageVersions, type Package } from '../../machines/packages/package-manager.js';
 import { commandToType } from '../../text/advice.js';

@@ -4,13 +4,13 @@ import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { probeIdOf } from '../../cluster/probe-names.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { asUnknown } from '../../errors.js';
 import { isLinkQueue } from '../../queues/link-queues.js';
 import { countMessages, totalMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { hasStaleMirror, syncsAutomatically } from '../queues/mirrors.js';
-import { isLeaderless } from '../queues/queues.js';
+import { hasStaleMirror, syncsAutomatically } from '../queue-health/mirrors.js';
+import { isLeaderless } from '../queue-health/queues.js';
 
 /** The state of the cluster before the run, for the final verification. */
 export interface Baseline {

@@ -3,7 +3,7 @@ import type { Queue } from '../../api/queues.js';
 import { asRecord } from '../../api/shapes.js';
 import { listUsers } from '../../api/users.js';
 import { listVhosts } from '../../api/vhosts.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { ToolCannotConnect } from '../../cluster/tool-connection.js';
 import { hostOf } from '../../config/addresses.js';
 import { CheckFailed, CliError } from '../../errors.js';

@@ -1,4 +1,4 @@
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { requireConnection } from '../../cluster/tool-connection.js';
 import { CheckFailed } from '../../errors.js';
 

@@ -1,5 +1,5 @@
 import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { withOmittedQueues } from '../../queues/omitted-queues.js';
 import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
 import { runsWith } from '../facts/node-queries.js';

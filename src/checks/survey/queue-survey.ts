@@ -1,7 +1,7 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import type { Queue } from '../../api/queues.js';
 import { hasQueueTotals } from '../../api/unlisted-queues.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CliError, Interrupted, NotPermitted } from '../../errors.js';
 import { countMessages } from '../../queues/message-counts.js';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.js';

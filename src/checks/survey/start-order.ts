@@ -1,4 +1,4 @@
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { asUnknown, CliError } from '../../errors.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';
 import { isApplicationRunning } from '../facts/views.js';

@@ -1,5 +1,5 @@
-import type { QueryableMember } from '../../cluster/runs/member.js';
-import { checkStored, NewerRecord } from '../../cluster/runs/stored-version.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
+import { checkStored, NewerRecord } from '../../cluster/stored-runs/stored-version.js';
 import { CheckFailed } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsOwner } from '../../ssh/sudo.js';

@@ -3,9 +3,9 @@ import type { ClusterNode } from '../../api/nodes.js';
 import type { Overview } from '../../api/overview.js';
 import type { Queue } from '../../api/queues.js';
 import type { CurrentUser } from '../../api/users.js';
-import type { Member } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
 import {

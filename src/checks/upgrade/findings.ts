@@ -1,4 +1,4 @@
-import type { Override } from '../../cluster/runs/run-options.js';
+import type { Override } from '../../cluster/stored-runs/run-options.js';
 import type { RunFinding } from '../finding.js';
 
 export type Severity = 'blocker' | 'warning';

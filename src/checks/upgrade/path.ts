@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { seriesOf } from '../../versions/capabilities.js';
 import {
   checkUpgradePath,

@@ -4,8 +4,8 @@ import { type Config, readConfig } from '../../config/config-file.js';
 import type { SettingsFlags } from '../../config/flags-and-env.js';
 import { resolveSettings } from '../../config/settings.js';
 import { visible } from '../../format/visible.js';
-import type { CliProcess } from '../process.js';
-import { invokedTool } from '../program.js';
+import type { CliProcess } from '../process/process.js';
+import { invokedTool } from '../process/program.js';
 import type { CompletionSource } from './sources.js';
 
 /** A completion candidate: the whole word, including the typed prefix. */

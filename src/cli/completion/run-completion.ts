@@ -1,5 +1,5 @@
-import type { CommandTable } from '../command-table.js';
-import type { CliProcess } from '../process.js';
+import type { CommandTable } from '../parsing/command-table.js';
+import type { CliProcess } from '../process/process.js';
 import { type Candidate, type Candidates, inheritedArguments } from './candidates.js';
 import { complete } from './complete.js';
 

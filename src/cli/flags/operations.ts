@@ -1,5 +1,5 @@
-import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
-import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
+import type { DeclaredOverrides } from '../../cluster/stored-runs/run-options.js';
+import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.js';
 import { grouped } from './groups.js';
 import { flag, rabbitctlOnly, withAction, words } from './input.js';
 import { rollingFlags } from './rolling.js';

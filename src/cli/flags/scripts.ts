@@ -46,7 +46,7 @@ export const ifNotExists = (object?: keyof typeof present) => ({
   },
 });
 
-/** For a command that has side effects: see `src/cli/loss-gate.ts`. */
+/** For a command that has side effects: see `src/cli/running/loss-gate.ts`. */
 export const allowMessageLoss = {
   'allow-message-loss': rabbitctlOnly(flag('go on even if messages or definitions are lost as a side effect')),
 };

@@ -1,15 +1,8 @@
 import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
 import { defaultConfigFile } from '../../config/config-file.js';
 import type { Environment } from '../../config/flags-and-env.js';
-import type { CommandClass } from '../command.js';
-import { displayedFlagName, ownFlags, usageLine } from '../command-syntax.js';
-import type { CommandSummary, CommandTable } from '../command-table.js';
-import { globalFlags } from '../flags/global.js';
-import { optionGroups } from '../flags/groups.js';
-import type { Flag } from '../flags/input.js';
-import { valueName } from '../flags/value-names.js';
-import { displayedCommandName, programName } from '../program.js';
-import { commandRequirements } from './requirements.js';
+import type { CommandClass } from '../declaration/command.js';
+import { displayedFlagName, ownFlags, usageLine } from '../declaration/command-syntax.js';
 import {
   actions,
   connectExamples,
@@ -25,7 +18,14 @@ import {
   sections,
   sectionWords,
   upgradeCommands,
-} from './topics.js';
+} from '../declaration/topics.js';
+import { globalFlags } from '../flags/global.js';
+import { optionGroups } from '../flags/groups.js';
+import type { Flag } from '../flags/input.js';
+import { valueName } from '../flags/value-names.js';
+import type { CommandSummary, CommandTable } from '../parsing/command-table.js';
+import { displayedCommandName, programName } from '../process/program.js';
+import { commandRequirements } from './requirements.js';
 
 /** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
 export class RabbitHelp extends Help {

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { DataError } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';

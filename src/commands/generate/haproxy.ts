@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import { balancerFlags } from '../../cli/flags/generate.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 
 export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {

@@ -1,6 +1,6 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { DataError } from '../../errors.js';
 import type { Result } from '../../format/result.js';

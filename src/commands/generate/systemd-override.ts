@@ -1,5 +1,6 @@
 import { type ClusterNode, listNodes } from '../../api/nodes.js';
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import {
   flag,
   oneOf,
@@ -9,7 +10,6 @@ import {
   rabbitctlOnly,
   withDefault,
 } from '../../cli/flags/input.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { UsageError } from '../../errors.js';
 import type { Result } from '../../format/result.js';

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import { option, rabbitctlOnly } from '../../cli/flags/input.js';
 import { overrideFlags, runFlags, timeoutFlag } from '../../cli/flags/operations.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { migrationCommand } from '../../operations/migrate-queues/entry.js';
 import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';

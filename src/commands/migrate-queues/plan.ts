@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import { flag, rabbitctlOnly } from '../../cli/flags/input.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 
 export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {

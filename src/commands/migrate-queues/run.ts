@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import { vhost } from '../../cli/flags/input.js';
 import { newRunFlags, overrideFlags, timeoutFlag } from '../../cli/flags/operations.js';
 import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
-import { httpTo } from '../../cli/support/access.js';
 import type { Result } from '../../format/result.js';
 import { migrationCommand } from '../../operations/migrate-queues/entry.js';
 import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';

@@ -1,5 +1,5 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/support/access.js';
+import { httpTo } from '../../cli/declaration/access.js';
 import type { Result } from '../../format/result.js';
 import { migrationCommand } from '../../operations/migrate-queues/entry.js';
 

@@ -8,7 +8,7 @@ import { type JoiningNode, surveyJoiningNodes } from '../../checks/survey/joinin
 import { copiesIn, isReplicated, predictFaultTolerance, replicasMissingOn } from '../../checks/survey/queue-copies.js';
 import type { NodeProgress, Survey } from '../../checks/survey/survey.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { runClusterState } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
@@ -20,9 +20,9 @@ import { awaitSeenByAll, withoutNodes } from '../../runs/membership/agreement.js
 import { growSteps } from '../../runs/membership/grow-steps.js';
 import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
 import { joinEnd, joiningNodeContext, joinRollback, joinStatus } from '../../runs/membership/rollback.js';
-import { withDiagnosis } from '../../runs/preflight/diagnosed.js';
-import { preflight } from '../../runs/preflight/preflight.js';
-import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
+import { withDiagnosis } from '../../runs/planning/diagnosed.js';
+import { preflight } from '../../runs/planning/preflight.js';
+import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.js';
 import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';

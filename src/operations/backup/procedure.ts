@@ -5,7 +5,7 @@ import { joinNames, type Wording } from '../../checks/finding.js';
 import { type Check, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { customDataBase } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { type Member, memberNamed } from '../../cluster/runs/member.js';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, CliError, DataError, FileError, Interrupted } from '../../errors.js';
 import {
   assertEmptyDirectory,
@@ -28,7 +28,7 @@ import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.j
 import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
 import { nodeContext, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
-import { makePlan } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/planning/preflight.js';
 import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { clearJobs, runFinalSteps } from '../../runs/steps/after-nodes.js';

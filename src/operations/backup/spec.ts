@@ -1,4 +1,4 @@
-import { backupStates } from '../../cluster/runs/state-name.js';
+import { backupStates } from '../../cluster/stored-runs/state-name.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.js';

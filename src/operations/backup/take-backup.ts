@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { messageOf } from '../../checks/finding.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import {
@@ -15,7 +15,7 @@ import { backUpConfiguration, listFilesToBackUp } from '../../runs/backup-files/
 import type { RunConsole } from '../../runs/engine/engine.js';
 import { readClusterLock } from '../../runs/lock/read-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
-import { openMembers } from '../../runs/nodes/open-members.js';
+import { openMembers } from '../../runs/reach/open-members.js';
 import { folderVerdicts } from '../../runs/runner/this-system.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { megabytes } from '../../text/quantities.js';

@@ -1,7 +1,7 @@
 import type { Queue } from '../../api/queues.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Override } from '../../cluster/runs/run-options.js';
+import type { Override } from '../../cluster/stored-runs/run-options.js';
 import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';

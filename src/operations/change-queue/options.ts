@@ -1,5 +1,5 @@
 import { printJson } from '../../api/json.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import type { Settings } from '../../queues/quorum/settings.js';
 import { intendedArgument } from '../../queues/rules/arguments.js';

@@ -1,7 +1,7 @@
 import { parseJson } from '../../api/json.js';
 import type { Queue } from '../../api/queues.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { RunNodes } from '../../cluster/runs/member.js';
+import type { RunNodes } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, DataError } from '../../errors.js';
 import { convertVhost, type EffectivePolicy, typeOfQueue } from '../../queues/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../queues/quorum/policies.js';

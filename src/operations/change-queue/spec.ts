@@ -1,9 +1,9 @@
-import { allowing } from '../../cluster/runs/run-options.js';
-import { inPlaceStates } from '../../cluster/runs/state-name.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
+import { inPlaceStates } from '../../cluster/stored-runs/state-name.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { migrateQueues } from '../../runs/migration/procedure.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 import { type ChangeFlags, type ChangePlan, changeOptionsOf } from './options.js';
 import { planChange } from './plan.js';
 import { changeTexts } from './texts.js';

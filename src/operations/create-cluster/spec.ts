@@ -3,7 +3,7 @@ import { installStates } from '../../runs/install/steps.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { lockOnceInstalled } from '../../runs/lock/part-time-lock.js';
 import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
-import { openChangingMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
 import { type CreationFlags, type CreationPlan, creationOptionsOf } from './options.js';
 import { createCluster } from './procedure.js';
 import { creationTexts } from './texts.js';

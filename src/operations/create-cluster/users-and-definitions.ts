@@ -7,7 +7,7 @@ import { isFound } from '../../api/refusals.js';
 import { asRecord } from '../../api/shapes.js';
 import { existingPasswordFields, getUser, putUser, tagsOf, withPassword } from '../../api/users.js';
 import type { Node } from '../../cluster/cluster.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { readSecretFile } from '../../config/secrets.js';
 import { vhostKinds } from '../../definitions/document.js';
 import { belongsToLink } from '../../definitions/link-exchanges.js';

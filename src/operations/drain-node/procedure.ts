@@ -19,7 +19,7 @@ import { inContainers, reach } from '../../checks/preflight/reach.js';
 import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
 import type { Check } from '../../checks/preflight/verdict.js';
 import type { MemberSurvey, NodeProgress, Survey } from '../../checks/survey/survey.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { asUnknown, CliError } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import {
@@ -36,7 +36,7 @@ import {
 } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { makePlan } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/planning/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
 import { release } from '../../runs/steps/after-nodes.js';

@@ -1,11 +1,11 @@
 import { runsWith } from '../../checks/facts/node-queries.js';
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
 import { asUnknown } from '../../errors.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 import { drainNode } from './procedure.js';
 import { drainTexts } from './texts.js';
 

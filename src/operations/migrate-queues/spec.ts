@@ -1,11 +1,11 @@
-import { allowing } from '../../cluster/runs/run-options.js';
-import { migrationStates } from '../../cluster/runs/state-name.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
+import { migrationStates } from '../../cluster/stored-runs/state-name.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { type MigrationFlags, type MigrationRunPlan, migrationOptionsOf } from '../../runs/migration/options.js';
 import { migrateQueues } from '../../runs/migration/procedure.js';
 import { migrationTexts } from '../../runs/migration/texts.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 
 export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> = {
   kind: 'migrate-queues',

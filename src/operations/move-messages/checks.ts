@@ -8,7 +8,7 @@ import { getUser, whoAmI } from '../../api/users.js';
 import { systemClock } from '../../async/clock.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';

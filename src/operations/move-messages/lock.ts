@@ -18,8 +18,8 @@ import {
   parentParameters,
   placeOfLock,
   thisOwner,
-} from '../../cluster/runs/lock-record.js';
-import { getRecord, putRecord } from '../../cluster/runs/packed-records.js';
+} from '../../cluster/stored-runs/lock-record.js';
+import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.js';
 import { CheckFailed, Locked } from '../../errors.js';
 import type { LockedRun, LockKind } from '../../runs/lock/lock-kind.js';
 import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.js';

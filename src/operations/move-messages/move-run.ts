@@ -1,8 +1,8 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { asRecord } from '../../api/shapes.js';
-import { moveParameter } from '../../cluster/runs/lock-record.js';
-import { getRecord, putRecord } from '../../cluster/runs/packed-records.js';
-import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
+import { moveParameter } from '../../cluster/stored-runs/lock-record.js';
+import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.js';
+import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.js';
 import { CheckFailed, type CliError, Defect, TimedOut, Unavailable } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';

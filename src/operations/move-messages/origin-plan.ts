@@ -1,7 +1,7 @@
 import { amqp10Losses } from '../../amqp/amqp10.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.js';
 import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';

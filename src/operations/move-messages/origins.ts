@@ -5,7 +5,7 @@ import type { Headers, Message } from '../../amqp/message.js';
 import { asRecord } from '../../api/shapes.js';
 import { type CurrentUser, getCurrentUser } from '../../api/users.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
+import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.js';
 import type { QueuesByName } from '../../queues/rules/queue-facts.js';
 import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
 import { temporaryName } from '../../runs/migration/plan/record.js';

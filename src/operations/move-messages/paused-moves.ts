@@ -1,8 +1,8 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
-import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/runs/lock-record.js';
-import { putRecord } from '../../cluster/runs/packed-records.js';
-import { storedVersion } from '../../cluster/runs/stored-version.js';
+import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/stored-runs/lock-record.js';
+import { putRecord } from '../../cluster/stored-runs/packed-records.js';
+import { storedVersion } from '../../cluster/stored-runs/stored-version.js';
 import type { MovePlan } from './options.js';
 
 /** The values that a move had in its three global parameters when it paused. */

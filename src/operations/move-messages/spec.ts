@@ -1,6 +1,6 @@
-import { allowing } from '../../cluster/runs/run-options.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { openOutsiders } from '../../runs/nodes/open-members.js';
+import { openOutsiders } from '../../runs/reach/open-members.js';
 import { lockOfOpenMove, readMemberNames } from './lock.js';
 import { type MoveFlags, type MovePlan, moveRunOptionsOf } from './options.js';
 import { moveMessages } from './procedure.js';

@@ -3,7 +3,7 @@
 import { listVhostLimits } from '../../api/limits.js';
 import { listVhostPermissions } from '../../api/permissions.js';
 import { joinNames } from '../../checks/finding.js';
-import { openingCommand } from '../../cluster/runs/vhost-moves.js';
+import { openingCommand } from '../../cluster/stored-runs/vhost-moves.js';
 import { fetchBroker } from '../../definitions/import-preview.js';
 import { asUnknown, CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
 import { counted } from '../../format/prose.js';

@@ -5,7 +5,7 @@ import { asRecord } from '../../api/shapes.js';
 import { tagsOf } from '../../api/users.js';
 import { joinNames } from '../../checks/finding.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import type { Override } from '../../cluster/runs/run-options.js';
+import type { Override } from '../../cluster/stored-runs/run-options.js';
 import { canonicalJson } from '../../definitions/defined-objects.js';
 import { hasKeys, kindSpecs, withoutKeys } from '../../definitions/document.js';
 import { isOwnObject } from '../../definitions/own-objects.js';

@@ -1,5 +1,5 @@
 import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { Defect, UsageError } from '../../errors.js';
 import { definedFields, type OperationFlags, runOptionsOf, switchHookOf } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';

@@ -1,6 +1,11 @@
 import { toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { vhostMovesParameter } from '../../cluster/runs/lock-record.js';
-import { packedBytes, parameterLimitBytes, parameterLimitText, someCount } from '../../cluster/runs/packed-records.js';
+import { vhostMovesParameter } from '../../cluster/stored-runs/lock-record.js';
+import {
+  packedBytes,
+  parameterLimitBytes,
+  parameterLimitText,
+  someCount,
+} from '../../cluster/stored-runs/packed-records.js';
 import { counted } from '../../format/prose.js';
 import { finding } from '../../runs/vhosts/findings.js';
 import { hasFeature } from '../../versions/capabilities.js';

@@ -1,7 +1,7 @@
-import { allowing, type DeclaredOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, type DeclaredOverrides } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 import { type OpenCluster, type VhostMoveFlags, type VhostMovePlan, vhostMoveOptionsOf } from './options.js';
 import { moveVhost } from './procedure.js';
 import { vhostMoveTexts } from './texts.js';

@@ -11,7 +11,7 @@ import { isRelayUser } from '../../definitions/own-objects.js';
 import { asUnknown } from '../../errors.js';
 import { countMessages, totalMessages } from '../../queues/message-counts.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { followMajority } from '../../runs/nodes/majority-side.js';
+import { followMajority } from '../../runs/reach/majority-side.js';
 import { connectionsIn } from '../../runs/vhosts/connections.js';
 import { hasKhepri } from '../../versions/khepri.js';
 import { readDefinitions } from './definitions.js';

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { whyClosed } from '../../cluster/runs/vhost-moves.js';
+import { whyClosed } from '../../cluster/stored-runs/vhost-moves.js';
 import { asUnknown } from '../../errors.js';
 import { countMessages, messagesText, totalMessages } from '../../queues/message-counts.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';

@@ -13,7 +13,7 @@ import { isServing } from '../../queues/shards.js';
 import { hasSingleConsumer } from '../../queues/single-consumer.js';
 import { withheldIn } from '../../queues/withheld-messages.js';
 import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { isOfMajority } from '../../runs/nodes/majority-side.js';
+import { isOfMajority } from '../../runs/reach/majority-side.js';
 import { borrowPermissions } from '../../runs/vhosts/permissions.js';
 import { commandInCluster } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';

@@ -3,7 +3,7 @@
 import type { ManagementApi } from '../../api/management-api.js';
 import { systemClock } from '../../async/clock.js';
 import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { judgeHeld } from '../../checks/queues/held-messages.js';
+import { judgeHeld } from '../../checks/queue-health/held-messages.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import type { QueueFacts } from '../../queues/rules/queue-facts.js';
 import { findWithheld, type Withheld } from '../../queues/withheld-messages.js';

@@ -1,10 +1,10 @@
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
-import { openChangingMembers } from '../../runs/nodes/open-run-nodes.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
 import { removeNode } from './procedure.js';
 import { removalTexts } from './texts.js';
 

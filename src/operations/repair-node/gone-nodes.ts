@@ -1,6 +1,6 @@
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { collectFacts } from '../../diagnosis/collect-facts.js';
 import { hasBroker, type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
 import { compareData } from '../../diagnosis/sides.js';

@@ -1,7 +1,7 @@
 // A container ends with its broker, and nothing can be run in it then. So a repair there stops only the application.
 import { type Check, toVerdicts } from '../../checks/preflight/verdict.js';
 import type { JoiningNode } from '../../checks/survey/joining-and-leaving.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { nodeBroker } from '../../machines/broker/broker-service.js';
 import type { RepairOptions } from './options.js';
 

@@ -1,5 +1,5 @@
-import { clusterParameters, isDeadHere, isStoppedByRun } from '../../cluster/runs/lock-record.js';
-import { stopsCluster } from '../../cluster/runs/run-kind.js';
+import { clusterParameters, isDeadHere, isStoppedByRun } from '../../cluster/stored-runs/lock-record.js';
+import { stopsCluster } from '../../cluster/stored-runs/run-kind.js';
 import { lockIn } from '../../runs/lock/lock-kind.js';
 import type { RepairRunOptions } from './options.js';
 

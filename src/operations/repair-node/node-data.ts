@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { queueName } from '../../checks/finding.js';
 import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import type { NodeContext } from '../../runs/engine/node-turn.js';

@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { Remedy } from '../../diagnosis/incident.js';
 import type { Plan } from '../../runs/records/plan.js';
 

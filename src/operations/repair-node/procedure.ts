@@ -1,5 +1,5 @@
 import { isApplicationRunning } from '../../checks/facts/views.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';

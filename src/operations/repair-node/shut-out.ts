@@ -1,6 +1,6 @@
 import type { Wording } from '../../checks/finding.js';
-import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import { readGivenUp, writeGivenUp } from '../../cluster/stored-runs/given-up.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { isDown } from '../../machines/broker/broker-service.js';

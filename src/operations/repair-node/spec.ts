@@ -1,10 +1,10 @@
-import { allowing } from '../../cluster/runs/run-options.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { joinOverrides } from '../../runs/membership/join-steps.js';
-import { openOutsiders } from '../../runs/nodes/open-members.js';
-import { openNamedApart } from '../../runs/nodes/open-run-nodes.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openOutsiders } from '../../runs/reach/open-members.js';
+import { openNamedApart } from '../../runs/reach/open-run-nodes.js';
 import { repairLock } from './lock.js';
 import type { RepairPlan } from './options.js';
 import { repairNode } from './procedure.js';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { isApplicationRunning } from '../../checks/facts/views.js';
 import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
 import { withOwnExport } from '../../cluster/export-fallback.js';
-import type { NodeState } from '../../cluster/runs/state-name.js';
+import type { NodeState } from '../../cluster/stored-runs/state-name.js';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
 import { explanation } from '../../diagnosis/incident.js';
 import { CheckFailed } from '../../errors.js';

@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { isApplicationRunning } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { CliError, Defect, Interrupted, TimedOut } from '../../errors.js';
 import { isAccepted } from '../../runs/engine/consent.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { type Poll, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { isMachineFailure } from '../../runs/nodes/unreachable.js';
+import { isMachineFailure } from '../../runs/reach/unreachable.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { writeDefinitions } from '../../runs/steps/before-nodes.js';
 import { checkGone, goneBlockers } from './gone-nodes.js';

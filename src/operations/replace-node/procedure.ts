@@ -20,8 +20,8 @@ import {
   queueKey,
 } from '../../checks/survey/queue-copies.js';
 import { takeSurvey } from '../../checks/survey/take-survey.js';
-import { planParameter } from '../../cluster/runs/lock-record.js';
-import { type RunOptions, replacedNode } from '../../cluster/runs/run-options.js';
+import { planParameter } from '../../cluster/stored-runs/lock-record.js';
+import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { type Engine, Paused, type RunConsole, runClusterState } from '../../runs/engine/engine.js';
 import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
@@ -42,8 +42,8 @@ import {
   leaveStatus,
   leavingNodeContext,
 } from '../../runs/membership/rollback.js';
-import { preflight } from '../../runs/preflight/preflight.js';
-import { readBaseline, withBaseline } from '../../runs/preflight/with-baseline.js';
+import { preflight } from '../../runs/planning/preflight.js';
+import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.js';
 import { type RecordedRun, runsOf } from '../../runs/records/journal.js';
 import type { NodePlan, Plan } from '../../runs/records/plan.js';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';

@@ -1,10 +1,10 @@
-import { allowing, replacedNode, stopOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, replacedNode, stopOverrides } from '../../cluster/stored-runs/run-options.js';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
 import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
-import { openChangingMembers } from '../../runs/nodes/open-run-nodes.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
 import { type ReplacementPlan, replaceNode } from './procedure.js';
 import { replacementTexts } from './texts.js';
 

@@ -1,4 +1,4 @@
-import { replacedNode } from '../../cluster/runs/run-options.js';
+import { replacedNode } from '../../cluster/stored-runs/run-options.js';
 import { joinsFirst, leavingNodeText } from '../../runs/progress/membership-text.js';
 import { oneAtATime, type RunTexts } from '../../runs/progress/run-texts.js';
 

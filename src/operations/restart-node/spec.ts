@@ -1,7 +1,7 @@
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
 import { oneNode } from '../../runs/options/node-arguments.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { makePlan } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/planning/preflight.js';
 import { rolling } from '../../runs/rolling/procedure.js';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
 import { restartChecks } from '../rolling-restart/checks.js';

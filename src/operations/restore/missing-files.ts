@@ -1,5 +1,5 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import type { BackedUpNode } from '../../runs/backup-files/backup-directory.js';

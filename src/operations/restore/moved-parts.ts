@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { asRecord } from '../../api/shapes.js';
 import type { Wording } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { counted } from '../../format/prose.js';
 import { type BackedUpNode, findDamagedFiles, type Manifest } from '../../runs/backup-files/backup-directory.js';
 import type { DataPlaces, MovedPart } from '../../runs/backup-files/data-places.js';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Plan } from '../../runs/records/plan.js';

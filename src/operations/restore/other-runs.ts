@@ -1,9 +1,9 @@
 import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import { lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.js';
 import { readOutageLock } from '../../runs/lock/outage-lock.js';
 import { lockedBy } from '../../runs/lock/run-lock.js';
-import { ifUnreachable, isMachineFailure } from '../../runs/nodes/unreachable.js';
+import { ifUnreachable, isMachineFailure } from '../../runs/reach/unreachable.js';
 
 /** A run may have stopped the node that the operator named, or all nodes. Other members or the machines then have its lock. */
 export async function assertNoRun(cluster: Cluster, names: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { objectText } from '../../definitions/differences.js';
 import { CliError, DataError, FileError, UsageError } from '../../errors.js';
 import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.js';
@@ -7,7 +7,7 @@ import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.j
 import { nodeContext, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { applyOverrides } from '../../runs/preflight/preflight.js';
+import { applyOverrides } from '../../runs/planning/preflight.js';
 import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';

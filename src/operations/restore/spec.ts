@@ -1,8 +1,8 @@
-import { allowing, nodeOverrides } from '../../cluster/runs/run-options.js';
-import { restoreStates } from '../../cluster/runs/state-name.js';
+import { allowing, nodeOverrides } from '../../cluster/stored-runs/run-options.js';
+import { restoreStates } from '../../cluster/stored-runs/state-name.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 import { isOfflineRestore, type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.js';
 import { restore } from './procedure.js';
 import { restoreTexts } from './texts.js';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import type { DefinedObjects } from '../../definitions/defined-objects.js';
 import { importWithoutGrants } from '../../definitions/import.js';
 import { CheckFailed } from '../../errors.js';

@@ -1,5 +1,5 @@
 import { evalViaTool } from '../../cluster/discovery.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { isFullName } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
 import { type BrokerProbe, brokerUnit, nodeBroker } from '../../machines/broker/broker-service.js';

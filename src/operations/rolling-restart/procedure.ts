@@ -1,5 +1,5 @@
 import { mapSideBySide } from '../../async/side-by-side.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { CliError } from '../../errors.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';

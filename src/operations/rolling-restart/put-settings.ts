@@ -1,6 +1,6 @@
 import { errorWithHint } from '../../checks/finding.js';
 import { clusterAlarms } from '../../checks/nodes/resources.js';
-import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
 import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { runJob, stopFailedBroker } from '../../runs/engine/job.js';
@@ -11,7 +11,7 @@ import {
   performStep,
   type Step,
 } from '../../runs/engine/node-turn.js';
-import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { ifUnreachable } from '../../runs/reach/unreachable.js';
 import { awaitCatchup, awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { hookAfter } from '../../runs/rolling/procedure.js';
 import { awaitBoot, CameBackEmpty, proveDown, StartFailed, start } from '../../runs/rolling/stop-and-start.js';

@@ -1,12 +1,12 @@
 import { viewFrom } from '../../checks/facts/views.js';
-import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { brokerUnit } from '../../machines/broker/broker-service.js';
 import { Paused } from '../../runs/engine/engine.js';
 import { inspectNode, type NodeFacts, type Phase } from '../../runs/engine/node-facts.js';
 import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
-import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { ifUnreachable } from '../../runs/reach/unreachable.js';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
 import type { RestartPlan } from './options.js';
 import { prepareMachine, type RestartRecord, readRecord } from './restart-record.js';

@@ -3,7 +3,7 @@
 // and therefore is in no plan. `rolling-upgrade --put` uses it too.
 
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { retryFunction } from '../../machines/packages/apt-scripts.js';
 import type { Engine } from '../../runs/engine/engine.js';

@@ -1,10 +1,10 @@
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { jobName, jobText } from '../../runs/engine/job.js';
 import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
 import type { NodeAfterAbort, Rollback } from '../../runs/engine/procedure.js';
-import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { ifUnreachable } from '../../runs/reach/unreachable.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { awaitRejoin } from '../../runs/rolling/health-gates.js';
 import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';

@@ -1,5 +1,5 @@
-import { allowing } from '../../cluster/runs/run-options.js';
-import { restartStates } from '../../cluster/runs/state-name.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
+import { restartStates } from '../../cluster/stored-runs/state-name.js';
 import type { OperationSpec, PlannedProgram } from '../../runs/engine/operation-spec.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.js';

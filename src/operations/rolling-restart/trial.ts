@@ -1,7 +1,7 @@
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
 import { CliError } from '../../errors.js';
 import type { Engine, RunConsole } from '../../runs/engine/engine.js';
 import { nothingToDo, type Plan } from '../../runs/records/plan.js';

@@ -31,7 +31,7 @@ import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/p
 import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
 import { type Check, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import { lastingVersions, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
-import { upgradeCommand } from '../../cluster/runs/command-line.js';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
 
 /** The checks of a rolling upgrade, in display order. */
 export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {

@@ -1,6 +1,6 @@
 import { listFeatureFlags } from '../../api/feature-flags.js';
 import type { Cluster, Node } from '../../cluster/cluster.js';
-import { upgradeCommand } from '../../cluster/runs/command-line.js';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
 import { CliError, UsageError } from '../../errors.js';
 import { nodeBroker } from '../../machines/broker/broker-service.js';
 import { comparePackageVersions, isRelease, rabbitVersion } from '../../machines/packages/package-manager.js';

@@ -1,4 +1,4 @@
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CliError, Interrupted } from '../../errors.js';
 import { inspectContainer } from '../../machines/broker/container-broker.js';
 import { ComposeProject } from '../../machines/packages/compose-project.js';

@@ -17,8 +17,8 @@ import {
 } from '../../checks/preflight/verdict.js';
 import { joinQueues } from '../../checks/queue-list.js';
 import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
-import { memberNamed } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { asUnknown } from '../../errors.js';
 import { highDeliveryLimit } from '../../queues/quorum/settings.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { type ConversionChoices, type RunOptions, splitQueueTypes } from '../../cluster/runs/run-options.js';
+import { type ConversionChoices, type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.js';
 import { UsageError } from '../../errors.js';
 import type { CommandTemplates } from '../../machines/packages/command.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';

@@ -5,11 +5,11 @@ import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/
 import { readSettingsFile } from '../../checks/survey/settings-file.js';
 import { initialProgress } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { upgradeCommand } from '../../cluster/runs/command-line.js';
-import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
-import { makePlan } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/planning/preflight.js';
 import { commandToType } from '../../text/advice.js';
 import { linesByNodes, machine } from '../rolling-restart/plan.js';
 import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.js';

@@ -1,5 +1,5 @@
 import { assertKeepsData } from '../../checks/preflight/compose.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { runClusterState } from '../../runs/engine/engine.js';
 import { turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';

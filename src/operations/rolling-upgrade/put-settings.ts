@@ -1,6 +1,6 @@
 // `rolling-upgrade --put`: the file goes in with the new version, and out again with a rollback to the old one.
 
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { hasReachedPhase, inspectNode } from '../../runs/engine/node-facts.js';

@@ -1,7 +1,7 @@
 // The first lines of an upgrade's plan answer the questions of a change review.
 
 import { khepriStall } from '../../checks/preflight/khepri.js';
-import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';

@@ -1,4 +1,4 @@
-import { allowing } from '../../cluster/runs/run-options.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
 import { readParentLock } from '../../runs/lock/read-lock.js';

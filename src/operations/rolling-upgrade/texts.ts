@@ -1,4 +1,4 @@
-import { isErlangOnly, type RunOptions } from '../../cluster/runs/run-options.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { erlangIn } from '../../machines/packages/erlang-packages.js';
 import { rabbitVersion } from '../../machines/packages/package-manager.js';

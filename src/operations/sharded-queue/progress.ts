@@ -1,4 +1,4 @@
-import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
 import type { Engine } from '../../runs/engine/engine.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
 

@@ -1,4 +1,4 @@
-import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
 import { type Engine, runClusterState } from '../../runs/engine/engine.js';
 import { demandOneSide } from '../../runs/steps/one-side.js';
 

@@ -1,7 +1,7 @@
-import { allowing } from '../../cluster/runs/run-options.js';
+import { allowing } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 import { declareShardedQueue } from './declare.js';
 import { deleteShardedQueue } from './delete.js';
 import { declarationOptionsOf, deletionOptionsOf, type ShardingFlags, type ShardingPlan } from './options.js';

@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import type { RunTexts } from '../../runs/progress/run-texts.js';
 import { commandToType } from '../../text/advice.js';

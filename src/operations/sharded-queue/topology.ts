@@ -17,7 +17,7 @@ import {
 } from '../../api/topology.js';
 import { collectItems } from '../../async/items.js';
 import { joinNames } from '../../checks/finding.js';
-import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
 import { CheckFailed, Defect, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { countMessages, quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';

@@ -3,7 +3,7 @@ import { withOtherGroups } from '../../checks/inventory/raft-groups.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { type Member, memberNamed } from '../../cluster/runs/member.js';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, CliError, TimedOut } from '../../errors.js';
 import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { isDown } from '../../machines/broker/broker-service.js';

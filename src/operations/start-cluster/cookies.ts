@@ -1,7 +1,7 @@
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
 import type { StartingNode } from '../../checks/survey/start-order.js';
-import { isMachineFailure } from '../../runs/nodes/unreachable.js';
+import { isMachineFailure } from '../../runs/reach/unreachable.js';
 import { commandToType } from '../../text/advice.js';
 
 /**

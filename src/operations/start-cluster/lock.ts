@@ -1,6 +1,6 @@
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CliError } from '../../errors.js';
 import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.js';
 import { lockWhileUp } from '../../runs/lock/part-time-lock.js';

@@ -1,7 +1,7 @@
-import { nodeOverrides } from '../../cluster/runs/run-options.js';
+import { nodeOverrides } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { openMachines } from '../../runs/nodes/open-run-nodes.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openMachines } from '../../runs/reach/open-run-nodes.js';
 import type { StartPlan } from './after-restore.js';
 import { startLock } from './lock.js';
 import { startCluster } from './procedure.js';

@@ -10,7 +10,7 @@ import { federation } from '../../checks/preflight/federation.js';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';
 import { type OperationFlags, overridesOf } from '../../runs/options/operation-flags.js';

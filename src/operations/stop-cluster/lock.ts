@@ -4,8 +4,8 @@ import { CliError } from '../../errors.js';
 import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.js';
 import { lockWhileUp } from '../../runs/lock/part-time-lock.js';
 import { readLockIfUp, readWorkingParentLock } from '../../runs/lock/read-lock.js';
-import { openMachines } from '../../runs/nodes/open-run-nodes.js';
-import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { openMachines } from '../../runs/reach/open-run-nodes.js';
+import { ifUnreachable } from '../../runs/reach/unreachable.js';
 import type { RecordedRun } from '../../runs/records/journal.js';
 
 /** A stopped cluster cannot show a lock. Instead, each machine has a stop record, which starting the cluster removes. */

@@ -4,7 +4,7 @@ import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
 import { majorityOf } from '../../checks/survey/queue-copies.js';
 import type { StopRecord } from '../../checks/survey/stopped-machine.js';
 import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
-import { thisOwner } from '../../cluster/runs/lock-record.js';
+import { thisOwner } from '../../cluster/stored-runs/lock-record.js';
 import { asUnknown } from '../../errors.js';
 import {
   checkBrokerDown,
@@ -18,7 +18,7 @@ import { runJob } from '../../runs/engine/job.js';
 import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
 import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { makePlan } from '../../runs/preflight/preflight.js';
+import { makePlan } from '../../runs/planning/preflight.js';
 import type { NodePlan } from '../../runs/records/plan.js';
 import { release } from '../../runs/steps/after-nodes.js';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';

@@ -1,6 +1,6 @@
 import { isApplicationRunning } from '../../checks/facts/views.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { CliError } from '../../errors.js';
 import { isDown } from '../../machines/broker/broker-service.js';
 import { type Engine, Paused } from '../../runs/engine/engine.js';

@@ -1,7 +1,7 @@
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { openMachines } from '../../runs/nodes/open-run-nodes.js';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { openMachines } from '../../runs/reach/open-run-nodes.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { stopLock } from './lock.js';
 import { stopCluster } from './procedure.js';

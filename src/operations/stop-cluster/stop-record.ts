@@ -1,5 +1,5 @@
 import { type StopRecord, stopRecordPlace } from '../../checks/survey/stopped-machine.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
 import { runAsOwner } from '../../ssh/sudo.js';

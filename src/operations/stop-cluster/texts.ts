@@ -1,4 +1,4 @@
-import type { StopKind } from '../../cluster/runs/run-kind.js';
+import type { StopKind } from '../../cluster/stored-runs/run-kind.js';
 import { counted } from '../../format/prose.js';
 import { leadersText, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.js';
 import type { Plan } from '../../runs/records/plan.js';

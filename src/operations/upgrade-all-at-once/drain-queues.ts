@@ -2,7 +2,7 @@ import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
 import { queueName } from '../../checks/finding.js';
 import { raisedAlarms } from '../../checks/nodes/resources.js';
 import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { type CountedQueue, totalMessages } from '../../queues/message-counts.js';
 import { isAccepted } from '../../runs/engine/consent.js';

@@ -1,13 +1,13 @@
 import { getGlobalParameter } from '../../api/parameters.js';
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { lockParameter, lockRecordOf } from '../../cluster/runs/lock-record.js';
+import { lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.js';
 import { CliError } from '../../errors.js';
 import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.js';
 import { OutageLock, readOutageLock, readOutagePlan } from '../../runs/lock/outage-lock.js';
 import { type LockSnapshot, readParentLock, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.js';
-import { discoverMembers } from '../../runs/nodes/open-run-nodes.js';
-import { mayBeUnreachable } from '../../runs/nodes/unreachable.js';
+import { discoverMembers } from '../../runs/reach/open-run-nodes.js';
+import { mayBeUnreachable } from '../../runs/reach/unreachable.js';
 
 /** The lock is in the cluster while that serves, and on the machines during the outage. */
 export const lockAroundOutage: LockKind = {

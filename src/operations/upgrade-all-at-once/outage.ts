@@ -1,6 +1,6 @@
 import { startOrder } from '../../checks/survey/start-order.js';
 import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { NodeState } from '../../cluster/runs/state-name.js';
+import type { NodeState } from '../../cluster/stored-runs/state-name.js';
 import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.js';
 import { uncleanStop } from '../../machines/broker/broker-service.js';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';

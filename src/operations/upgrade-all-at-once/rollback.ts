@@ -4,7 +4,7 @@ import { type Engine, maySkipNode, Paused } from '../../runs/engine/engine.js';
 import { runJob } from '../../runs/engine/job.js';
 import { inspectNode } from '../../runs/engine/node-facts.js';
 import type { Procedure } from '../../runs/engine/procedure.js';
-import { ifUnreachable } from '../../runs/nodes/unreachable.js';
+import { ifUnreachable } from '../../runs/reach/unreachable.js';
 import { getsPackages, type NodePlan } from '../../runs/records/plan.js';
 import { awaitRejoin } from '../../runs/rolling/health-gates.js';
 import {

@@ -1,5 +1,5 @@
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { openMachines } from '../../runs/nodes/open-run-nodes.js';
+import { openMachines } from '../../runs/reach/open-run-nodes.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.js';
 import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';

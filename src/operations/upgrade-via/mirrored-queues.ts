@@ -8,9 +8,9 @@ import { joinNames, queueName } from '../../checks/finding.js';
 import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
 import { joinQueues } from '../../checks/queue-list.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { upgradeCommand } from '../../cluster/runs/command-line.js';
-import type { RunNodes } from '../../cluster/runs/member.js';
-import { queueTypeFor, type RunOptions } from '../../cluster/runs/run-options.js';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+import type { RunNodes } from '../../cluster/stored-runs/member.js';
+import { queueTypeFor, type RunOptions } from '../../cluster/stored-runs/run-options.js';
 import {
   findMirroringPolicies,
   lackWarnings,

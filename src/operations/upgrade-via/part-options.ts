@@ -1,6 +1,6 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
-import type { ConversionChoices, RunOptions } from '../../cluster/runs/run-options.js';
+import type { ConversionChoices, RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { MigrationRunOptions } from '../../runs/migration/options.js';
 import { runOptionsOf } from '../../runs/options/operation-flags.js';
 import type { Hop, MigrationStep, RestartStep } from '../../runs/records/way.js';

@@ -3,8 +3,8 @@
 import { joinNames } from '../../checks/finding.js';
 import { khepriStall } from '../../checks/preflight/khepri.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import { upgradeCommand } from '../../cluster/runs/command-line.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { duration } from '../../format/time-text.js';
 import { isErlangPackage } from '../../machines/packages/erlang-packages.js';

@@ -3,9 +3,9 @@ import { defaultQueueTypeOf, listVhosts, type Vhost } from '../../api/vhosts.js'
 import { setDefaultQueueType } from '../../checks/applications/refusal-advice.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
 import { endMirroring, policyName } from '../../definitions/mirroring-policies.js';
 import { CheckFailed, Locked } from '../../errors.js';
 import { wasNamed } from '../../runs/engine/consent.js';

@@ -3,7 +3,7 @@ import { listNodes } from '../../api/nodes.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { PartOf } from '../../cluster/runs/run-options.js';
+import type { PartOf } from '../../cluster/stored-runs/run-options.js';
 import { findMirroringPolicies, type MirroringPolicy } from '../../definitions/mirroring-policies.js';
 import type { RunProgress } from '../../runs/engine/procedure.js';
 import { isPartFinished } from '../../runs/lock/finished-parts.js';

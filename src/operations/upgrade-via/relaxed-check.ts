@@ -4,7 +4,7 @@ import type { NamedNode } from '../../checks/facts/node-queries.js';
 import { joinNames } from '../../checks/finding.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { asUnknown, CheckFailed } from '../../errors.js';
 import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
 import type { Engine } from '../../runs/engine/engine.js';

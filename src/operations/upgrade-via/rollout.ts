@@ -4,8 +4,8 @@ import { type Rollout, restartWith } from '../../checks/preflight/advised-settin
 import { mirrorSync } from '../../checks/preflight/cluster-health.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Survey } from '../../checks/survey/survey.js';
-import { inSeveralHops, upgradeCommand } from '../../cluster/runs/command-line.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
 import { lines } from '../../text/advice.js';
 import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';

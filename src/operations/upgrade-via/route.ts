@@ -1,6 +1,6 @@
 import { askEach, type NamedNode, runningVersion } from '../../checks/facts/node-queries.js';
 import { distinctVersions } from '../../checks/nodes/versions.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { isRelease, rabbitVersion } from '../../machines/packages/package-manager.js';
 import { availableVersions } from '../../machines/packages/package-systems.js';
 import { compareVersions, seriesOf } from '../../versions/capabilities.js';

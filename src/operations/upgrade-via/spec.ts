@@ -1,6 +1,6 @@
 import type { OperationSpec } from '../../runs/engine/operation-spec.js';
 import { parentLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/nodes/open-run-nodes.js';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
 import type { Plan } from '../../runs/records/plan.js';
 import { migrateQueuesSpec } from '../migrate-queues/spec.js';
 import { filesOfPut, rollingRestartSpec } from '../rolling-restart/spec.js';

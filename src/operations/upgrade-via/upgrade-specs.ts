@@ -1,4 +1,4 @@
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
 import type { RunConsole } from '../../runs/engine/engine.js';
 import { readParentLock } from '../../runs/lock/read-lock.js';
 import { runsOf } from '../../runs/records/journal.js';

@@ -2,7 +2,7 @@ import type { ManagementApi } from '../../api/management-api.js';
 import { listPolicies, type Policy } from '../../api/policies.js';
 import { type Binding, type Exchange, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
 import { collectItems } from '../../async/items.js';
-import { temporaryPrefix } from '../../cluster/runs/migration-objects.js';
+import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.js';
 import type { deadLetterRoute } from './policy.js';
 
 /** The exchanges of a virtual host by name, without the default exchange and the temporary ones. */

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { listNodes } from '../../api/nodes.js';
 import { getOverview, identityColumns } from '../../api/overview.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, Unavailable } from '../../errors.js';
 import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';

@@ -1,4 +1,4 @@
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';

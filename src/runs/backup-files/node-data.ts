@@ -1,6 +1,6 @@
 import { open, stat } from 'node:fs/promises';
 import type { Clock } from '../../async/clock.js';
-import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { runAsOwner } from '../../ssh/sudo.js';

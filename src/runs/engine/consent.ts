@@ -3,7 +3,7 @@
 
 import { queueName } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Override } from '../../cluster/runs/run-options.js';
+import type { Override } from '../../cluster/stored-runs/run-options.js';
 import type { Acceptance } from '../../errors.js';
 import { hideSecrets } from '../../text/hide-secrets.js';
 import type { RunEvent } from '../records/event.js';

@@ -1,13 +1,13 @@
 import { TagNeeded } from '../../api/errors.js';
 import { type ManagementApi, path } from '../../api/management-api.js';
 import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.js';
-import { isStoppedByRun, mayStartDuringRun } from '../../cluster/runs/lock-record.js';
-import type { Member } from '../../cluster/runs/member.js';
-import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/runs/run-kind.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import { isStoppedByRun, mayStartDuringRun } from '../../cluster/stored-runs/lock-record.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/stored-runs/run-kind.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { asUnknown } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
-import { findMajority, isOfMajority } from '../nodes/majority-side.js';
+import { findMajority, isOfMajority } from '../reach/majority-side.js';
 import type { RunResult } from '../records/event.js';
 import type { Engine } from './engine.js';
 

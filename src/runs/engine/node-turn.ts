@@ -1,7 +1,7 @@
 import { checkPeers, isDrained, readLocalView } from '../../checks/facts/views.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { Member } from '../../cluster/runs/member.js';
-import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.js';
 import { asUnknown, CliError, Interrupted, Locked } from '../../errors.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { type Engine, Paused } from './engine.js';

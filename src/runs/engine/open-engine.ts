@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, suspendedMs } from '../../async/clock.js';
-import { commandOfRun, thisOwner } from '../../cluster/runs/lock-record.js';
-import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import { commandOfRun, thisOwner } from '../../cluster/stored-runs/lock-record.js';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
 import { CliError, FileError, UsageError } from '../../errors.js';
 import { hideInReport } from '../../text/hide-secrets.js';
 import { lockOfOnlyNode } from '../lock/only-node.js';

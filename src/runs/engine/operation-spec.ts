@@ -1,7 +1,7 @@
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../../cluster/runs/member.js';
-import type { DeclaredOverrides, RunOptions } from '../../cluster/runs/run-options.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
+import type { DeclaredOverrides, RunOptions } from '../../cluster/stored-runs/run-options.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import type { LockKind } from '../lock/lock-kind.js';
 import type { NodeCount } from '../options/node-arguments.js';
 import type { OperationFlags } from '../options/operation-flags.js';

@@ -2,7 +2,7 @@ import type { NodeView } from '../../checks/facts/views.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../../cluster/runs/member.js';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
 import type { NodeStatus, RunStatus } from '../progress/status-text.js';
 import type { MovedMessages } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';

@@ -1,5 +1,5 @@
 import { requestsAtOnce } from '../../async/side-by-side.js';
-import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
 import { type CliError, TimedOut, Unavailable } from '../../errors.js';
 import { changeEach } from './change-each.js';
 import { type Engine, runClusterState } from './engine.js';

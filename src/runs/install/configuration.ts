@@ -1,5 +1,5 @@
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import {
   environmentFile,
   type FileAction,

@@ -1,4 +1,4 @@
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { becomeRabbitmq, wrapAsRabbitmq } from '../../ssh/sudo.js';
 import { dropInDirectory, runScript, startBlock } from './machine.js';
 import { type Reference, referencesIn } from './settings-text.js';

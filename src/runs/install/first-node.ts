@@ -1,6 +1,6 @@
 import { getCurrentUser } from '../../api/users.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { TimedOut, UsageError } from '../../errors.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart } from '../engine/wait-until.js';

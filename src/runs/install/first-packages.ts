@@ -1,5 +1,5 @@
 import { chooseErlang, distinctPackages } from '../../checks/survey/erlang-choice.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { DataError } from '../../errors.js';
 import { previewInstall } from '../../machines/packages/apt.js';
 import { permittedPackages } from '../../machines/packages/apt-policy.js';

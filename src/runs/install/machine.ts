@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
 import { hostOf, isLoopback } from '../../config/addresses.js';
 import { CheckFailed } from '../../errors.js';
 import { brokerUnit } from '../../machines/broker/broker-service.js';

@@ -3,7 +3,7 @@ import { messageOf } from '../../checks/finding.js';
 import { readLogTail } from '../../checks/machine/machine-inspection.js';
 import type { RunFinding } from '../../checks/preflight/verdict.js';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
-import type { NodeState } from '../../cluster/runs/state-name.js';
+import type { NodeState } from '../../cluster/stored-runs/state-name.js';
 import { CheckFailed } from '../../errors.js';
 import { packageSpec } from '../../machines/packages/apt.js';
 import { countQuestion } from '../../queues/message-counts.js';

@@ -3,9 +3,9 @@
 import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
 import { asRecord } from '../../api/shapes.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { parentParameters } from '../../cluster/runs/lock-record.js';
-import type { PartOf } from '../../cluster/runs/run-options.js';
-import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
+import { parentParameters } from '../../cluster/stored-runs/lock-record.js';
+import type { PartOf } from '../../cluster/stored-runs/run-options.js';
+import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.js';
 
 /** The note is deleted with the lock of the whole run. Throws API errors. */
 export async function noteFinishedPart({ api }: Cluster, partOf: PartOf | undefined): Promise<void> {

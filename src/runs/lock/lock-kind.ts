@@ -5,9 +5,9 @@ import {
   type LockParameters,
   type LockRecord,
   parentParameters,
-} from '../../cluster/runs/lock-record.js';
-import type { Member } from '../../cluster/runs/member.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+} from '../../cluster/stored-runs/lock-record.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { RecordedRun } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import { type LockSnapshot, readClusterLock, readStoredPlan, readWorkingParentLock } from './read-lock.js';

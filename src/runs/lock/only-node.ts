@@ -2,10 +2,10 @@
 
 import type { Cluster } from '../../cluster/cluster.js';
 import { memberNames } from '../../cluster/discovery.js';
-import { type LockRecord, lockParameter, parentParameters, thisOwner } from '../../cluster/runs/lock-record.js';
-import { hasParts, mayStopLockNode } from '../../cluster/runs/run-kind.js';
+import { type LockRecord, lockParameter, parentParameters, thisOwner } from '../../cluster/stored-runs/lock-record.js';
+import { hasParts, mayStopLockNode } from '../../cluster/stored-runs/run-kind.js';
 import { isFullName } from '../../config/addresses.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
+import { ifUnreachable } from '../reach/unreachable.js';
 import { isFinished, type RecordedRun, recordedRuns, withProgress } from '../records/journal.js';
 import type { Plan } from '../records/plan.js';
 import { liveHolder } from './machine-lock.js';

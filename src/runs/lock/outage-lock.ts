@@ -1,12 +1,17 @@
 import type { Clock } from '../../async/clock.js';
-import { heartbeatIntervalMs, type LockRecord, machineLockOf, planFields } from '../../cluster/runs/lock-record.js';
-import type { QueryableMember } from '../../cluster/runs/member.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
-import { checkStored, storedVersion } from '../../cluster/runs/stored-version.js';
+import {
+  heartbeatIntervalMs,
+  type LockRecord,
+  machineLockOf,
+  planFields,
+} from '../../cluster/stored-runs/lock-record.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
+import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.js';
 import { CheckFailed, CliError, Locked } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { runAsRoot } from '../../ssh/sudo.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
+import { ifUnreachable } from '../reach/unreachable.js';
 import type { Plan } from '../records/plan.js';
 import { type ClusterLock, lockedBy } from './run-lock.js';
 

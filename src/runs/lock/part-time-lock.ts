@@ -1,7 +1,7 @@
 import type { Cluster } from '../../cluster/cluster.js';
-import type { LockRecord } from '../../cluster/runs/lock-record.js';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
 import { Locked } from '../../errors.js';
-import { mayBeUnreachable } from '../nodes/unreachable.js';
+import { mayBeUnreachable } from '../reach/unreachable.js';
 import type { ClusterLock } from './run-lock.js';
 
 /**

@@ -11,13 +11,13 @@ import {
   parentParameters,
   placeOfLock,
   planFields,
-} from '../../cluster/runs/lock-record.js';
-import { unpacked } from '../../cluster/runs/packed-records.js';
-import { checkStored } from '../../cluster/runs/stored-version.js';
+} from '../../cluster/stored-runs/lock-record.js';
+import { unpacked } from '../../cluster/stored-runs/packed-records.js';
+import { checkStored } from '../../cluster/stored-runs/stored-version.js';
 import { type CliError, Unavailable } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
-import { discoverMembers } from '../nodes/open-run-nodes.js';
-import { ifUnreachable, mayBeUnreachable } from '../nodes/unreachable.js';
+import { discoverMembers } from '../reach/open-run-nodes.js';
+import { ifUnreachable, mayBeUnreachable } from '../reach/unreachable.js';
 import type { Plan } from '../records/plan.js';
 import { withheldVersion } from '../records/withheld-programs.js';
 

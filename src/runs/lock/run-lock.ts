@@ -12,10 +12,10 @@ import {
   type LockRecord,
   lockRecordOf,
   placeOfLock,
-} from '../../cluster/runs/lock-record.js';
-import { putRecord } from '../../cluster/runs/packed-records.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
-import { storedVersion, UnreadableRecord } from '../../cluster/runs/stored-version.js';
+} from '../../cluster/stored-runs/lock-record.js';
+import { putRecord } from '../../cluster/stored-runs/packed-records.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
+import { storedVersion, UnreadableRecord } from '../../cluster/stored-runs/stored-version.js';
 import { CliError, Locked } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import type { Plan } from '../records/plan.js';

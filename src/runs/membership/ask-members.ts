@@ -2,7 +2,7 @@
 
 import { explainNoAnswer, type NodeView, viewFrom } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import { Paused } from '../engine/engine.js';

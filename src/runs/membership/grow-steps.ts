@@ -1,8 +1,8 @@
 import { listQueues } from '../../api/queues.js';
 import { runsWith } from '../../checks/facts/node-queries.js';
 import { joinNames } from '../../checks/finding.js';
-import { isSyncing } from '../../checks/queues/mirrors.js';
-import { initialSyncPending } from '../../checks/queues/quorum.js';
+import { isSyncing } from '../../checks/queue-health/mirrors.js';
+import { initialSyncPending } from '../../checks/queue-health/quorum.js';
 import {
   isReplicated,
   listLiveReplicasOn,
@@ -11,8 +11,8 @@ import {
   queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
-import type { Member, QueryableMember } from '../../cluster/runs/member.js';
-import { replacedNode } from '../../cluster/runs/run-options.js';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
+import { replacedNode } from '../../cluster/stored-runs/run-options.js';
 import { toolWords } from '../../cluster/tool-words.js';
 import { counted } from '../../format/prose.js';
 import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';

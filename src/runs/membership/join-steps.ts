@@ -11,9 +11,9 @@ import {
   surveyJoiningNodes,
 } from '../../checks/survey/joining-and-leaving.js';
 import { prepareJoinWords } from '../../cluster/prepare-join.js';
-import { readGivenUp, writeGivenUp } from '../../cluster/runs/given-up.js';
-import type { Member } from '../../cluster/runs/member.js';
-import { type DeclaredOverrides, nodeOverrides } from '../../cluster/runs/run-options.js';
+import { readGivenUp, writeGivenUp } from '../../cluster/stored-runs/given-up.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import { type DeclaredOverrides, nodeOverrides } from '../../cluster/stored-runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import { script } from '../../ssh/script.js';
@@ -24,7 +24,7 @@ import { isAccepted } from '../engine/consent.js';
 import { Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { isMachineFailure } from '../nodes/unreachable.js';
+import { isMachineFailure } from '../reach/unreachable.js';
 import { runStepTool } from '../steps/node-tool.js';
 import { awaitSeenByAll } from './agreement.js';
 import { askEveryMember, fromCluster, type Membership, readMembership } from './ask-members.js';

@@ -1,6 +1,6 @@
 import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.js';
 import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { TimedOut } from '../../errors.js';
 import { script } from '../../ssh/script.js';
 import { commandToType, lines } from '../../text/advice.js';

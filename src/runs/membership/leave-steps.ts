@@ -12,9 +12,9 @@ import {
   queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.js';
-import type { Member } from '../../cluster/runs/member.js';
-import type { DeclaredOverrides } from '../../cluster/runs/run-options.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import type { DeclaredOverrides } from '../../cluster/stored-runs/run-options.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { CheckFailed, TimedOut } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { commandToType } from '../../text/advice.js';
@@ -23,7 +23,7 @@ import { maySkipNode, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';
 import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
 import { isRetryable, type Poll, type Remaining } from '../engine/wait-until.js';
-import { isUnreachable } from '../nodes/unreachable.js';
+import { isUnreachable } from '../reach/unreachable.js';
 import { LagTracker, LagWait } from '../rolling/await-positions.js';
 import { assertNoBacklog } from '../steps/count-backlog.js';
 import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';

@@ -1,5 +1,5 @@
 import { isDrained } from '../../checks/facts/views.js';
-import type { NodeState } from '../../cluster/runs/state-name.js';
+import type { NodeState } from '../../cluster/stored-runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { type NodeContext, nodeConditions, type Turn } from '../engine/node-turn.js';
 import { revive } from '../steps/drain.js';

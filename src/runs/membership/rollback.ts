@@ -1,7 +1,7 @@
 import { isApplicationRunning, isDrained } from '../../checks/facts/views.js';
-import { allReplicasCommand } from '../../checks/queues/replica-commands.js';
-import { memberNamed } from '../../cluster/runs/member.js';
-import type { NodeState } from '../../cluster/runs/state-name.js';
+import { allReplicasCommand } from '../../checks/queue-health/replica-commands.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
+import type { NodeState } from '../../cluster/stored-runs/state-name.js';
 import { CliError } from '../../errors.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { runJob } from '../engine/job.js';

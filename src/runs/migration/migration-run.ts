@@ -5,9 +5,9 @@ import { listEveryQueue, listQueueRecords, type Queue } from '../../api/queues.j
 import { QueueUnlisted } from '../../api/unlisted-queues.js';
 import { requestsAtOnce } from '../../async/side-by-side.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { commandOfRun } from '../../cluster/runs/lock-record.js';
-import { storedMigration } from '../../cluster/runs/migration-objects.js';
-import type { ClusterState } from '../../cluster/runs/state-name.js';
+import { commandOfRun } from '../../cluster/stored-runs/lock-record.js';
+import { storedMigration } from '../../cluster/stored-runs/migration-objects.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
 import { Unavailable } from '../../errors.js';
 import { quorumCountLagMs } from '../../queues/message-counts.js';
 import { judgeCount } from '../../queues/prove-empty.js';

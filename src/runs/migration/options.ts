@@ -1,4 +1,4 @@
-import { type RunOptions, splitQueueTypes } from '../../cluster/runs/run-options.js';
+import { type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.js';
 import { type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
 import type { Plan } from '../records/plan.js';
 import type { Speed } from './plan/speed.js';

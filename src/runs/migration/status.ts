@@ -3,7 +3,7 @@ import { listVhostPermissions } from '../../api/permissions.js';
 import { listEveryQueue } from '../../api/queues.js';
 import { emptyIfNotFound } from '../../api/refusals.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import { commandsWithoutLock } from '../../cluster/runs/migration-objects.js';
+import { commandsWithoutLock } from '../../cluster/stored-runs/migration-objects.js';
 import { CheckFailed } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { localTime } from '../../format/time-text.js';

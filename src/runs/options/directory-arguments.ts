@@ -1,4 +1,4 @@
-import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
+import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.js';
 import { UsageError } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import { type Action, actions } from './operation-flags.js';

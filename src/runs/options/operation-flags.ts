@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
-import type { RunKind } from '../../cluster/runs/run-kind.js';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
 import {
   defaultOptions,
   type Hook,
   type Override,
   overrides,
   type RunOptions,
-} from '../../cluster/runs/run-options.js';
-import { defaultTimeouts, type StateName } from '../../cluster/runs/state-name.js';
+} from '../../cluster/stored-runs/run-options.js';
+import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.js';
 import { UsageError } from '../../errors.js';
 import type { CommandTemplates } from '../../machines/packages/command.js';
 import { anyPackageSystem } from '../../machines/packages/package-systems.js';

@@ -1,4 +1,4 @@
-import { runTitle } from '../../cluster/runs/run-kind.js';
+import { runTitle } from '../../cluster/stored-runs/run-kind.js';
 import type { Paint } from '../../format/colours.js';
 import { shortenApart } from '../../format/shorten-apart.js';
 import { stopwatch } from '../../format/time-text.js';

@@ -1,4 +1,4 @@
-import { clusterStates, type StateName } from '../../cluster/runs/state-name.js';
+import { clusterStates, type StateName } from '../../cluster/stored-runs/state-name.js';
 import type { Package } from '../../machines/packages/package-manager.js';
 import type { RunEvent } from '../records/event.js';
 

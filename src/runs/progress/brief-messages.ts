@@ -1,6 +1,6 @@
 import { groupByMessage } from '../../checks/finding.js';
 import type { StoredVerdict } from '../../checks/preflight/verdict.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { type Paint, painter } from '../../format/colours.js';
 import { flagOfNote, type RunEvent } from '../records/event.js';
 import type { Board } from './board.js';

@@ -1,6 +1,6 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { runTitle } from '../../cluster/runs/run-kind.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import { runTitle } from '../../cluster/stored-runs/run-kind.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import type { Paint } from '../../format/colours.js';
 import { counted, folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
 import { clockTime, duration } from '../../format/time-text.js';

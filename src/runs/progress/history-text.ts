@@ -1,6 +1,6 @@
-import { runTitle } from '../../cluster/runs/run-kind.js';
-import type { PartOf } from '../../cluster/runs/run-options.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import { runTitle } from '../../cluster/stored-runs/run-kind.js';
+import type { PartOf } from '../../cluster/stored-runs/run-options.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { duration, localTime } from '../../format/time-text.js';
 import { visibleLines } from '../../format/visible.js';
 import type { Package } from '../../machines/packages/package-manager.js';

@@ -4,14 +4,14 @@ import {
   growCommand,
   maxAdvisedCommands,
   replicaCommand,
-} from '../../checks/queues/replica-commands.js';
+} from '../../checks/queue-health/replica-commands.js';
 import {
   type FaultTolerance,
   type MembershipSummary,
   type MissingReplicas,
   majorityOf,
 } from '../../checks/survey/queue-copies.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 import { joinFirst } from '../../text/first-few.js';
 import type { NodePlan, Plan } from '../records/plan.js';

@@ -1,8 +1,8 @@
 import { asRecord } from '../../api/shapes.js';
 import { type Grouped, groupByMessage } from '../../checks/finding.js';
 import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import { runTitle } from '../../cluster/runs/run-kind.js';
-import { overrides } from '../../cluster/runs/run-options.js';
+import { runTitle } from '../../cluster/stored-runs/run-kind.js';
+import { overrides } from '../../cluster/stored-runs/run-options.js';
 import { counted, folded, paragraph } from '../../format/prose.js';
 import { redactArguments } from '../../ssh/redact.js';
 import { nothingToDo, type Plan } from '../records/plan.js';

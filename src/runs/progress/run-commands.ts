@@ -1,4 +1,4 @@
-import { hasSubcommands } from '../../cluster/runs/run-kind.js';
+import { hasSubcommands } from '../../cluster/stored-runs/run-kind.js';
 import { type AdviceOptions, commandToType } from '../../text/advice.js';
 import type { RunCommands } from './renderer.js';
 

@@ -1,7 +1,7 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { LockRecord } from '../../cluster/runs/lock-record.js';
-import { type RunKind, runTitle } from '../../cluster/runs/run-kind.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
+import { type RunKind, runTitle } from '../../cluster/stored-runs/run-kind.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { folded } from '../../format/prose.js';
 import { duration, localTime } from '../../format/time-text.js';
 import type { BrokerProbe } from '../../machines/broker/broker-service.js';

@@ -1,4 +1,4 @@
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import { counted } from '../../format/prose.js';
 import { isErlangPackage } from '../../machines/packages/erlang-packages.js';
 import type { Package, PackageChange } from '../../machines/packages/package-manager.js';

@@ -1,9 +1,9 @@
 import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
 import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { RunKind } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import type { StateName } from '../../cluster/runs/state-name.js';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.js';
 import type { Acceptance, CliError } from '../../errors.js';
 import type { Package, PackageChange } from '../../machines/packages/package-manager.js';
 import type { Outage } from './outages.js';

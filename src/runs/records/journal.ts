@@ -13,11 +13,11 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '../../cluster/cluster.js';
-import { type LockRecord, planFields } from '../../cluster/runs/lock-record.js';
-import { commandOf, type RunKind } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { membershipStates, type NodeState, nodeStates } from '../../cluster/runs/state-name.js';
-import { checkStored, NewerRecord, storedVersion } from '../../cluster/runs/stored-version.js';
+import { type LockRecord, planFields } from '../../cluster/stored-runs/lock-record.js';
+import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
+import { membershipStates, type NodeState, nodeStates } from '../../cluster/stored-runs/state-name.js';
+import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.js';
 import { CheckFailed, DataError, FileError } from '../../errors.js';
 import { homeDirectory } from '../../system/account.js';
 import { fileError } from '../../system/file-error.js';

@@ -2,8 +2,8 @@ import type { Baseline } from '../../checks/survey/baseline.js';
 import type { PluginsAndListeners } from '../../checks/survey/node-plugins.js';
 import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
 import type { MovedData, NodeProgress } from '../../checks/survey/survey.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import type { ClusterState } from '../../cluster/runs/state-name.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
 import {
   hasTarget,
   type InstalledPackages,

@@ -1,5 +1,5 @@
 import type { PolicyKind } from '../../api/policies.js';
-import type { ConversionChoices, Override } from '../../cluster/runs/run-options.js';
+import type { ConversionChoices, Override } from '../../cluster/stored-runs/run-options.js';
 import { counted } from '../../format/prose.js';
 
 /** The confirmed work of an upgrade in several hops. It holds no progress: the cluster shows that. */

@@ -1,5 +1,5 @@
 import { type NodePlugins, readNodePlugins } from '../../checks/survey/node-plugins.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { comparisonIn, replicaQuestion } from './replica-lag.js';
 

@@ -6,7 +6,7 @@ import { commandToType } from '../../text/advice.js';
 import { isAccepted } from '../engine/consent.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
-import { isMachineFailure } from '../nodes/unreachable.js';
+import { isMachineFailure } from '../reach/unreachable.js';
 import { compareReplicas, type LaggingReplica } from './replica-lag.js';
 
 /**

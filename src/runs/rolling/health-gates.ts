@@ -1,14 +1,14 @@
 import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
 import { raisedAlarms } from '../../checks/nodes/resources.js';
-import { mirrorCritical } from '../../checks/queues/mirrors.js';
-import { listLeaderlessQueues } from '../../checks/queues/queues.js';
+import { mirrorCritical } from '../../checks/queue-health/mirrors.js';
+import { listLeaderlessQueues } from '../../checks/queue-health/queues.js';
 import {
   type CriticalQueue,
   findUnderReplicated,
   initialSyncPending,
   quorumCritical,
-} from '../../checks/queues/quorum.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+} from '../../checks/queue-health/quorum.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { isSameInstance } from '../../machines/broker/broker-service.js';

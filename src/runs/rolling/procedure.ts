@@ -1,9 +1,9 @@
 import { getOverview, identityColumns } from '../../api/overview.js';
 import { viewFrom } from '../../checks/facts/views.js';
 import { isReplaced, type NodeProgress } from '../../checks/survey/survey.js';
-import type { Member } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { Hook } from '../../cluster/runs/run-options.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import type { Hook } from '../../cluster/stored-runs/run-options.js';
 import { CheckFailed, CliError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';

@@ -1,8 +1,8 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { type Member, memberNamed } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
-import { defaultTimeouts, type NodeState } from '../../cluster/runs/state-name.js';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
+import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.js';
 import { TimedOut } from '../../errors.js';
 import { type Engine, Paused } from '../engine/engine.js';
 import { jobName, runJob, stopFailedBroker } from '../engine/job.js';

@@ -1,7 +1,7 @@
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/runs/run-options.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { clusterLock } from '../lock/lock-kind.js';
-import { openAllMembers } from '../nodes/open-run-nodes.js';
+import { openAllMembers } from '../reach/open-run-nodes.js';
 import { rollingTurn } from './procedure.js';
 
 /** What the operations that restart nodes one by one have in common. */

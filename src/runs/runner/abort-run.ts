@@ -1,5 +1,5 @@
 import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
+import { commandOf } from '../../cluster/stored-runs/run-kind.js';
 import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable, UsageError } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import { allowsUnreachedNode, type Engine, hintWithCommand, type RunConsole } from '../engine/engine.js';
@@ -7,7 +7,7 @@ import { openEngine } from '../engine/open-engine.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
 import { isPlanMissing } from '../lock/run-lock.js';
-import { isMachineFailure } from '../nodes/unreachable.js';
+import { isMachineFailure } from '../reach/unreachable.js';
 import { exitCodeOf } from '../records/event.js';
 import type { NodePlan, Plan } from '../records/plan.js';
 import { release } from '../steps/after-nodes.js';

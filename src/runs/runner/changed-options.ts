@@ -1,5 +1,5 @@
 import { withoutQueues } from '../../checks/survey/baseline.js';
-import type { Override, RunOptions } from '../../cluster/runs/run-options.js';
+import type { Override, RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { lines } from '../../text/advice.js';
 import { andMore } from '../../text/first-few.js';
 import type { Consent } from '../engine/consent.js';

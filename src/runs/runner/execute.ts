@@ -1,5 +1,5 @@
 import type { NodeProgress } from '../../checks/survey/survey.js';
-import { memberNamed } from '../../cluster/runs/member.js';
+import { memberNamed } from '../../cluster/stored-runs/member.js';
 import { CliError, FileError, Interrupted, Locked } from '../../errors.js';
 import { type Engine, hintWithCommand, Paused, runClusterState } from '../engine/engine.js';
 import { hasTurns, type TakeTurn } from '../engine/procedure.js';

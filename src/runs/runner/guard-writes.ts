@@ -1,4 +1,4 @@
-import { runParameters } from '../../cluster/runs/lock-record.js';
+import { runParameters } from '../../cluster/stored-runs/lock-record.js';
 import { DataError } from '../../errors.js';
 import type { Engine } from '../engine/engine.js';
 

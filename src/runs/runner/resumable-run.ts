@@ -1,6 +1,11 @@
 import { asRecord } from '../../api/shapes.js';
-import { commandOfRun, heartbeatIntervalMs, isDeadHere, type LockRecord } from '../../cluster/runs/lock-record.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
+import {
+  commandOfRun,
+  heartbeatIntervalMs,
+  isDeadHere,
+  type LockRecord,
+} from '../../cluster/stored-runs/lock-record.js';
+import { commandOf } from '../../cluster/stored-runs/run-kind.js';
 import { CheckFailed, Interrupted, Locked, UsageError } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { commandHere, commandInSh, commandToType, lines } from '../../text/advice.js';

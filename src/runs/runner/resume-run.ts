@@ -1,6 +1,6 @@
 import { messageOf } from '../../checks/finding.js';
-import { commandOfRun } from '../../cluster/runs/lock-record.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
+import { commandOfRun } from '../../cluster/stored-runs/lock-record.js';
+import { commandOf } from '../../cluster/stored-runs/run-kind.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType, lines } from '../../text/advice.js';
 import type { RunConsole } from '../engine/engine.js';

@@ -1,7 +1,13 @@
 import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
-import { heartbeatIntervalMs, isDead, isDeadHere, type LockRecord, thisOwner } from '../../cluster/runs/lock-record.js';
-import { type Member, memberNamed } from '../../cluster/runs/member.js';
-import { commandOf } from '../../cluster/runs/run-kind.js';
+import {
+  heartbeatIntervalMs,
+  isDead,
+  isDeadHere,
+  type LockRecord,
+  thisOwner,
+} from '../../cluster/stored-runs/lock-record.js';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
+import { commandOf } from '../../cluster/stored-runs/run-kind.js';
 import { CliError } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import type { RunConsole } from '../engine/engine.js';

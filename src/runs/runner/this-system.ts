@@ -1,7 +1,7 @@
 // A plan names local files and programs. It may have been made on Windows and go on elsewhere, or the other way round.
 import { delimiter, posix, resolve, win32 } from 'node:path';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { isExecutable, isOutsideProfile, isWindows, isWindowsPath } from '../../system/platform.js';
 import type { OperationSpec } from '../engine/operation-spec.js';
 import type { Plan } from '../records/plan.js';

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { WatchedFlow } from '../../checks/applications/steady-flows.js';
 import type { Usage } from '../../checks/applications/usage.js';
-import { checkStored, NewerRecord, storedVersion } from '../../cluster/runs/stored-version.js';
+import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.js';
 import { DataError } from '../../errors.js';
 import { fileError } from '../../system/file-error.js';
 import { makePrivateDirectory } from '../../system/make-folder.js';

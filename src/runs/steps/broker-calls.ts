@@ -1,5 +1,5 @@
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { CheckFailed, CliError, Interrupted } from '../../errors.js';
 import type { NodeContext } from '../engine/node-turn.js';
 import { runCtlOrThrow } from './node-tool.js';

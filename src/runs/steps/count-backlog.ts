@@ -1,6 +1,6 @@
 import { backlogBlockers, stopOf } from '../../checks/preflight/backlog.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { TimedOut } from '../../errors.js';
 import { consentTo, liftAccepted } from '../engine/consent.js';
 import { Paused } from '../engine/engine.js';

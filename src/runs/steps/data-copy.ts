@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
-import type { Member } from '../../cluster/runs/member.js';
-import { isUpgrade } from '../../cluster/runs/run-kind.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
 import type { Output } from '../../ssh/host.js';

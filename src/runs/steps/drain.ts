@@ -3,7 +3,7 @@ import { listQueueRecords } from '../../api/queues.js';
 import { runningVersion } from '../../checks/facts/node-queries.js';
 import { drainedNodes, isDrained } from '../../checks/facts/views.js';
 import { joinNames } from '../../checks/finding.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { asUnknown, TimedOut, Unavailable } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { hasFeature } from '../../versions/capabilities.js';

@@ -3,7 +3,7 @@ import { path } from '../../api/management-api.js';
 import { isTcp, type Listener } from '../../api/overview.js';
 import { expectList } from '../../api/shapes.js';
 import { listenersViaTool } from '../../cluster/discovery.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { asUnknown } from '../../errors.js';
 
 interface Connection {

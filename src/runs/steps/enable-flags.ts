@@ -4,7 +4,7 @@ import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from '
 import { riskyFlag } from '../../checks/features/old-queues.js';
 import { messageOf } from '../../checks/finding.js';
 import { retainedLoss } from '../../checks/preflight/khepri.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import { CheckFailed } from '../../errors.js';
 import { commandToType } from '../../text/advice.js';
 import { isAccepted } from '../engine/consent.js';

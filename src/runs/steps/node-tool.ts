@@ -1,7 +1,7 @@
-import type { Member, QueryableMember } from '../../cluster/runs/member.js';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
 import { CheckFailed } from '../../errors.js';
 import type { NodeContext } from '../engine/node-turn.js';
-import { ifUnreachable } from '../nodes/unreachable.js';
+import { ifUnreachable } from '../reach/unreachable.js';
 
 /**
  * Runs a node tool command within the state's timeout. Throws Locked, CheckFailed with its output, and the errors of `runTool`.

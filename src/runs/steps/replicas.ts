@@ -1,9 +1,9 @@
 import { synchroniseQueue } from '../../api/queues.js';
 import { joinNames, queueName } from '../../checks/finding.js';
 import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.js';
-import { listSyncingQueues, mirrorCritical } from '../../checks/queues/mirrors.js';
-import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queues/quorum.js';
-import type { Member } from '../../cluster/runs/member.js';
+import { listSyncingQueues, mirrorCritical } from '../../checks/queue-health/mirrors.js';
+import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queue-health/quorum.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { commandToType } from '../../text/advice.js';
 import { hasFeature } from '../../versions/capabilities.js';
 import { isLifted } from '../engine/consent.js';

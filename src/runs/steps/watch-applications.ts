@@ -12,8 +12,8 @@ import { readLastingUsage, readUsage, type Usage } from '../../checks/applicatio
 import { missingConsumers, usageWarnings } from '../../checks/applications/usage-changes.js';
 import { joinNames, messageOf } from '../../checks/finding.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import { commandOfRun } from '../../cluster/runs/lock-record.js';
-import { replacesQueues } from '../../cluster/runs/run-kind.js';
+import { commandOfRun } from '../../cluster/stored-runs/lock-record.js';
+import { replacesQueues } from '../../cluster/stored-runs/run-kind.js';
 import { asUnknown, CliError, Interrupted } from '../../errors.js';
 import { visible } from '../../format/visible.js';
 import { lines } from '../../text/advice.js';

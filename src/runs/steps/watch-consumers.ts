@@ -13,7 +13,7 @@ import {
   stillMissing,
   withoutLeavers,
 } from '../../checks/survey/exposed-consumers.js';
-import type { Member } from '../../cluster/runs/member.js';
+import type { Member } from '../../cluster/stored-runs/member.js';
 import { asUnknown } from '../../errors.js';
 import { andMore } from '../../text/first-few.js';
 import { isAccepted } from '../engine/consent.js';

@@ -2,12 +2,12 @@ import { stripVTControlCharacters } from 'node:util';
 import { reasonInLog } from '../../checks/facts/boot-failures.js';
 import { crashReasons } from '../../checks/facts/crash-reasons.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import type { RunOptions } from '../../cluster/runs/run-options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
 import type { CliError } from '../../errors.js';
 import { counted } from '../../format/prose.js';
 import { andMore } from '../../text/first-few.js';
 import { hideSecrets, isSecretSetting } from '../../text/hide-secrets.js';
-import { applyOverrides } from '../preflight/preflight.js';
+import { applyOverrides } from '../planning/preflight.js';
 import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.js';
 import { type ConfigFile, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
 

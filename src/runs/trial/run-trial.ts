@@ -4,7 +4,7 @@ import { findBootRefusals } from '../../checks/preflight/boot-refusals.js';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
 import type { Node } from '../../cluster/cluster.js';
-import { defaultTimeouts } from '../../cluster/runs/state-name.js';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
 import { CheckFailed, CliError, DataError, Interrupted, Unavailable } from '../../errors.js';
 import { type Result, value } from '../../format/result.js';
 import { runAsRoot } from '../../ssh/sudo.js';

@@ -1,7 +1,7 @@
 import { joinNames, type ListedQueue } from '../../checks/finding.js';
 import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
 import { joinQueues } from '../../checks/queue-list.js';
-import type { Override } from '../../cluster/runs/run-options.js';
+import type { Override } from '../../cluster/stored-runs/run-options.js';
 
 /** One finding about all `objects`, or none if there are none. */
 export function about(

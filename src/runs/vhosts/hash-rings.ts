@@ -5,7 +5,7 @@ import type { Binding } from '../../api/topology.js';
 import { joinNames } from '../../checks/finding.js';
 import type { Verdict } from '../../checks/preflight/verdict.js';
 import type { Cluster } from '../../cluster/cluster.js';
-import type { Override } from '../../cluster/runs/run-options.js';
+import type { Override } from '../../cluster/stored-runs/run-options.js';
 import { CliError } from '../../errors.js';
 import type { Routes } from '../../queues/rules/routes.js';
 import { hashExchangeType } from '../../queues/shards.js';

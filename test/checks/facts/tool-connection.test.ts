@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { isApplicationRunning } from '../../../src/checks/facts/views.js';
-import { initialSyncPending } from '../../../src/checks/queues/quorum.js';
+import { initialSyncPending } from '../../../src/checks/queue-health/quorum.js';
 import { isRunningViaTool } from '../../../src/cluster/discovery.js';
 import { ToolCannotConnect } from '../../../src/cluster/tool-connection.js';
 import { CheckFailed } from '../../../src/errors.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ApiUnavailable, LoginRefused, NoConnectionInTime } from '../../../src/api/errors.js';
-import { thisOwner } from '../../../src/cluster/runs/lock-record.js';
+import { thisOwner } from '../../../src/cluster/stored-runs/lock-record.js';
 import { TimedOut, Unavailable } from '../../../src/errors.js';
 import { takeHealth } from '../../../src/health/take-health.js';
 import { clusterOf, downRow, findingLines, healthOf, nodeOf, row, three, usualLimits } from '../clusters.js';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { deadLetters } from '../../../src/checks/preflight/dead-letters.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { restart, three } from './surveys.js';
 
 const toDefault = { 'x-dead-letter-exchange': '' };

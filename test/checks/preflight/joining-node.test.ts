@@ -3,8 +3,8 @@ import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.js
 import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { JoiningNode, MachineView } from '../../../src/checks/survey/joining-and-leaving.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { Unavailable } from '../../../src/errors.js';
 import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
 import { restart } from './surveys.js';

@@ -4,7 +4,7 @@ import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { LeavingNode } from '../../../src/checks/survey/joining-and-leaving.js';
 import type { QueueCopies } from '../../../src/checks/survey/queue-copies.js';
 import type { Survey } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { Unavailable } from '../../../src/errors.js';
 import { restart } from './surveys.js';
 

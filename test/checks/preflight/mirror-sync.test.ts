@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Queue } from '../../../src/api/queues.js';
 import { mirrorSync } from '../../../src/checks/preflight/cluster-health.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { restart, three, verdictLines } from './surveys.js';
 
 const everywhere = {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-facts-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { nextBootFiles, readSettingsOnNode, withFile } from '../../../src/checks/survey/next-boot.js';
 import { type MemberSurvey, needsMajority, type Survey } from '../../../src/checks/survey/survey.js';
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { permitOf, settingsOf } from '../../../src/versions/config-settings.js';
 import { describeUnless, noRoot } from '../../helpers/skipping.js';
 import { BrokerHome } from '../../operations/broker-home.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { takeSurvey } from '../../../src/checks/survey/take-survey.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../../src/errors.js';
 import { type Answers, api, restart, upgradeTo } from '../preflight/surveys.js';
 

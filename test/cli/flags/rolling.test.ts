@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseInput } from '../../../src/cli/parse.js';
+import { parseInput } from '../../../src/cli/parsing/parse.js';
 import RollingUpgrade from '../../../src/commands/rolling-upgrade.js';
 import { UsageError } from '../../../src/errors.js';
 

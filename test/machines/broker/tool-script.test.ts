@@ -2,7 +2,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { passThroughTool } from '../../../src/cli/node-tool.js';
+import { passThroughTool } from '../../../src/cli/fallback/node-tool.js';
 import type { CliError } from '../../../src/errors.js';
 import type { Host } from '../../../src/ssh/host.js';
 import { localHost } from '../../../src/ssh/local.js';

@@ -14,7 +14,7 @@ vi.mock('../../../src/operations/move-vhost/both-sides.js', () => ({
     api: fakeApi({ 'GET feature-flags': [] }),
   }),
 }));
-vi.mock('../../../src/runs/nodes/majority-side.js', () => ({ followMajority: async () => {} }));
+vi.mock('../../../src/runs/reach/majority-side.js', () => ({ followMajority: async () => {} }));
 vi.mock('../../../src/runs/engine/wait-until.js', () => ({
   withTimeLimit: (_: never, __: never, work: unknown) => work,
 }));

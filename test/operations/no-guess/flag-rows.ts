@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { openScene, type Scene } from '../simulation/scene.js';
 import { closing, hasLogged, inState, losesPower, mq3, type Row, row, runs, sets } from './table.js';
 

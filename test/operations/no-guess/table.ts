@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest';
-import type { StateName } from '../../../src/cluster/runs/state-name.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
 import type { Output } from '../../../src/ssh/host.js';
 import { powerOff } from '../simulation/machine.js';
 import { type Program, run } from '../simulation/programs.js';

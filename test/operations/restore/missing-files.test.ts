@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { QueryableMember } from '../../../src/cluster/runs/member.js';
+import type { QueryableMember } from '../../../src/cluster/stored-runs/member.js';
 import { missingFileVerdicts } from '../../../src/operations/restore/missing-files.js';
 import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.js';
 import { localHost } from '../../../src/ssh/local.js';

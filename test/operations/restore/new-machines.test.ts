@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { toStored } from '../../../src/checks/preflight/verdict.js';
 import type { StartingNode } from '../../../src/checks/survey/start-order.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { cookieVerdicts, planCookies } from '../../../src/operations/restore/cookies.js';
 import { findUse } from '../../../src/operations/restore/unused-broker.js';
 import { cookieWarnings } from '../../../src/operations/start-cluster/cookies.js';

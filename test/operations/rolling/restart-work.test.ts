@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../../src/cluster/runs/state-name.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
 import { runsTier } from '../../runner/tiers.js';
 import { killedAtAnyStep } from '../simulation/killed-at-any-step.js';
 import { crash, powerOff, powerOn } from '../simulation/machine.js';
@@ -11,11 +11,11 @@ import { serves } from '../simulation/world.js';
 import type { AnyOptions } from '../specs.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 vi.mock('../../../src/checks/machine/machine-inspection.js', async (original) => ({

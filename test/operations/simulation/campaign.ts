@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockParameter, lockRecordOf } from '../../../src/cluster/runs/lock-record.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import { lockParameter, lockRecordOf } from '../../../src/cluster/stored-runs/lock-record.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
 import { restartCrashedBrokers, scheduleFaults } from './faults.js';
 import { checkAborted, checkDone, checkJournal, type Held } from './final-checks.js';

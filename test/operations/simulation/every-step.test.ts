@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
 import { checkAborted, checkDone } from './final-checks.js';
 import { finishKilledRun } from './killed-at-any-step.js';
 import { openScene, patch, type Scene, type SceneOptions, series } from './scene.js';
 
 vi.mock('node:fs/promises', () => import('./files-at-once.js'));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./owner.js')).thisSimulatedOwner,
 }));
 

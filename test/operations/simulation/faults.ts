@@ -1,5 +1,5 @@
 import { asRecord } from '../../../src/api/shapes.js';
-import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
 import { crash, powerOff, powerOn, startBroker } from './machine.js';
 import type { Random } from './random.js';
 import { type Mishap, type SimulatedNode, serves, type World } from './world.js';

@@ -1,5 +1,5 @@
-import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
 import type { NodePlan } from '../../../src/runs/records/plan.js';
 import type { Ending } from './operator.js';

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
 import type { Action, Desk } from './operator.js';
 import type { Scene } from './scene.js';
 

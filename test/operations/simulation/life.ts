@@ -1,6 +1,6 @@
 import type { Clock } from '../../../src/async/clock.js';
-import type { LockRecord } from '../../../src/cluster/runs/lock-record.js';
-import type { StateName } from '../../../src/cluster/runs/state-name.js';
+import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
 import { Unavailable, UsageError } from '../../../src/errors.js';
 import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
 import type { Random } from './random.js';

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { CliError } from '../../../src/errors.js';
 import { survivorSpec } from '../../../src/operations/repair-node/spec.js';
 import { currentUpgradeKind } from '../../../src/operations/upgrade-via/upgrade-specs.js';

@@ -11,11 +11,11 @@ vi.mock('../../../src/runs/backup-files/verify.js', async (original) => ({
   ...(await original<typeof import('../../../src/runs/backup-files/verify.js')>()),
   readData: async () => true,
 }));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('./owner.js')).thisSimulatedOwner,
 }));
 

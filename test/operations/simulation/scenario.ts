@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { makeQueues } from './queues.js';
 import type { Random } from './random.js';
 import type { Timeline } from './timeline.js';

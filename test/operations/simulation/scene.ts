@@ -1,8 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isUpgrade } from '../../../src/cluster/runs/run-kind.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import { isUpgrade } from '../../../src/cluster/stored-runs/run-kind.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import type { RunEvent } from '../../../src/runs/records/event.js';
 import type { AnyOptions } from '../specs.js';
 import type { Fate } from './life.js';

@@ -1,7 +1,7 @@
 import type { Cluster, Node } from '../../../src/cluster/cluster.js';
 import { memberNames } from '../../../src/cluster/discovery.js';
 import { FailoverApi } from '../../../src/cluster/failover-api.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { nodeBroker } from '../../../src/machines/broker/broker-service.js';
 import { systemdLauncher } from '../../../src/ssh/launcher.js';
 import { withTool } from '../../cluster/with-tool.js';

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
 import { endedOf, type Scene } from '../simulation/scene.js';
 import { versionsIn } from './way-scene.js';
 

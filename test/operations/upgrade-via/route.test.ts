@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
 import type { Survey } from '../../../src/checks/survey/survey.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { CheckFailed } from '../../../src/errors.js';
 import type { InstalledPackages, Package } from '../../../src/machines/packages/package-manager.js';
 import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';

@@ -1,4 +1,4 @@
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { runClusterState } from '../../../src/runs/engine/engine.js';
 import type { ClusterProcedure } from '../../../src/runs/engine/procedure.js';
 import type { MigrationRunOptions } from '../../../src/runs/migration/options.js';

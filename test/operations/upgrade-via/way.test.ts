@@ -1,8 +1,8 @@
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { lockParameter, planParameter } from '../../../src/cluster/runs/lock-record.js';
-import { defaultOptions } from '../../../src/cluster/runs/run-options.js';
+import { lockParameter, planParameter } from '../../../src/cluster/stored-runs/lock-record.js';
+import { defaultOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { Locked } from '../../../src/errors.js';
 import { migrationOptions } from '../../../src/operations/upgrade-via/part-options.js';
 import { upgradeViaSpec } from '../../../src/operations/upgrade-via/spec.js';
@@ -15,11 +15,11 @@ import { killWayAtAnyStep } from './kills.js';
 import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.js';
 
 vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
 }));
 vi.mock('../../../src/machines/packages/package-systems.js', async (original) => ({

@@ -3,7 +3,7 @@ import {
   connectionColumns,
   ownChannelColumns,
   ownConnectionColumns,
-} from '../../../src/cli/support/columns/clients.js';
+} from '../../../src/lists/columns/clients.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';
 

@@ -1,4 +1,4 @@
-import { consumerColumns } from '../../../src/cli/support/columns/clients.js';
+import { consumerColumns } from '../../../src/lists/columns/clients.js';
 import { awkward } from '../fixture-definitions.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';

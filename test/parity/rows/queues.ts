@@ -1,4 +1,4 @@
-import { ownQueueColumns, queueColumns } from '../../../src/cli/support/columns/queues.js';
+import { ownQueueColumns, queueColumns } from '../../../src/lists/columns/queues.js';
 import { awkward } from '../fixture-definitions.js';
 import { masks } from '../masks.js';
 import type { Row } from '../row.js';

@@ -1,4 +1,4 @@
-import { bindingColumns, exchangeColumns } from '../../../src/cli/support/columns/exchanges-and-bindings.js';
+import { bindingColumns, exchangeColumns } from '../../../src/lists/columns/exchanges-and-bindings.js';
 import { awkward } from '../fixture-definitions.js';
 import type { Row } from '../row.js';
 

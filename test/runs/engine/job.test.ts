@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { CheckFailed, Locked, Unavailable } from '../../../src/errors.js';
 import { type Engine, Paused } from '../../../src/runs/engine/engine.js';
 import { jobName, runJob } from '../../../src/runs/engine/job.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { isReplaced } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
 import type { InstalledPackages } from '../../../src/machines/packages/package-manager.js';
 import type { Engine } from '../../../src/runs/engine/engine.js';

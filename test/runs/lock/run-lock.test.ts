@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ManagementApi } from '../../../src/api/management-api.js';
-import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/runs/lock-record.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/stored-runs/lock-record.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import { Locked, Unavailable } from '../../../src/errors.js';
 import { RunLock } from '../../../src/runs/lock/run-lock.js';
 import type { Plan } from '../../../src/runs/records/plan.js';

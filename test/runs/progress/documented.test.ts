@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { overrides } from '../../../src/cluster/runs/run-options.js';
+import { overrides } from '../../../src/cluster/stored-runs/run-options.js';
 import {
   backupStates,
   clusterStates,
@@ -10,7 +10,7 @@ import {
   nodeStates,
   restartStates,
   restoreStates,
-} from '../../../src/cluster/runs/state-name.js';
+} from '../../../src/cluster/stored-runs/state-name.js';
 import { exitCodeOf, type RunEvent } from '../../../src/runs/records/event.js';
 import { root } from '../../surface/source-imports.js';
 

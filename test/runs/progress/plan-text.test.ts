@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Verdict } from '../../../src/checks/preflight/verdict.js';
-import type { RunOptions } from '../../../src/cluster/runs/run-options.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
 import { planJson, planText } from '../../../src/runs/progress/plan-text.js';
 import type { NodePlan, Plan } from '../../../src/runs/records/plan.js';
 import { specs } from '../../operations/specs.js';

@@ -1,5 +1,5 @@
 import type { NodeProgress } from '../../../src/checks/survey/survey.js';
-import { type NodeState, nodeStates } from '../../../src/cluster/runs/state-name.js';
+import { type NodeState, nodeStates } from '../../../src/cluster/stored-runs/state-name.js';
 import type { RunEvent, RunEventBody } from '../../../src/runs/records/event.js';
 
 /** Noon, in whatever zone the test runs. */

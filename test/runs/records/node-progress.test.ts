@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { LockRecord } from '../../../src/cluster/runs/lock-record.js';
+import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.js';
 import { type RecordedRun, withProgress } from '../../../src/runs/records/journal.js';
 import type { Plan } from '../../../src/runs/records/plan.js';
 

@@ -3,8 +3,8 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ManagementApi } from '../../../src/api/management-api.js';
 import type { Cluster } from '../../../src/cluster/cluster.js';
-import { packed, parameterLimitBytes, someCount, unpacked } from '../../../src/cluster/runs/packed-records.js';
-import { checkStored, NewerRecord, UnreadableRecord } from '../../../src/cluster/runs/stored-version.js';
+import { packed, parameterLimitBytes, someCount, unpacked } from '../../../src/cluster/stored-runs/packed-records.js';
+import { checkStored, NewerRecord, UnreadableRecord } from '../../../src/cluster/stored-runs/stored-version.js';
 import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.js';
 import { recordSizeVerdicts } from '../../../src/operations/move-vhost/record-size.js';
 import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.js';
@@ -17,7 +17,7 @@ import {
 import { endRecordFindings } from '../../../src/runs/migration/plan/record-size.js';
 import { referenceSpeed } from '../../../src/runs/migration/plan/speed.js';
 import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.js';
-import { checkPlanSize } from '../../../src/runs/preflight/plan-size.js';
+import { checkPlanSize } from '../../../src/runs/planning/plan-size.js';
 import type { Plan } from '../../../src/runs/records/plan.js';
 import { seeded } from '../../helpers/properties.js';
 

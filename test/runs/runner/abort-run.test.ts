@@ -10,11 +10,11 @@ import { endedOf, openScene, type Scene, type SceneOptions, series } from '../..
 import type { SimulatedNode } from '../../operations/simulation/world.js';
 
 vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
 }));
 

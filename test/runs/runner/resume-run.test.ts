@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { lockParameter } from '../../../src/cluster/runs/lock-record.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
 import { CheckFailed, Locked } from '../../../src/errors.js';
 import { leftoverHoldWarnings } from '../../../src/operations/rolling-upgrade/leftover-holds.js';
 import { recordedRuns } from '../../../src/runs/records/journal.js';
@@ -8,11 +8,11 @@ import { useTool } from '../../operations/simulation/operator.js';
 import { openScene, type Scene, type SceneOptions } from '../../operations/simulation/scene.js';
 
 vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
 }));
 

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../src/async/clock.js';
-import type { Override } from '../../../src/cluster/runs/run-options.js';
+import type { Override } from '../../../src/cluster/stored-runs/run-options.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import { Stopwatch } from '../../../src/runs/engine/open-engine.js';
 import { createDataCopy } from '../../../src/runs/steps/data-copy.js';

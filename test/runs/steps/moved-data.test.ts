@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import type { Member } from '../../../src/cluster/runs/member.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.js';
 import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
 import {
   createDataCopy,

@@ -7,12 +7,12 @@ import { openScene, type Scene, type SceneOptions, statesOf } from '../../operat
 import { prepareWay, versionsIn, wayFrom } from '../../operations/upgrade-via/way-scene.js';
 
 vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/nodes/open-members.js', async () => ({
+vi.mock('../../../src/runs/reach/open-members.js', async () => ({
   openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
   openOutsiders: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedOutsiders,
 }));
-vi.mock('../../../src/cluster/runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/runs/lock-record.js')>()),
+vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
   thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
 }));
 vi.mock('../../../src/machines/packages/package-systems.js', async (original) => ({

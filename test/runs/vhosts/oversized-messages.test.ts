@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Override } from '../../../src/cluster/runs/run-options.js';
+import type { Override } from '../../../src/cluster/stored-runs/run-options.js';
 import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.js';
 import { referenceSpeed } from '../../../src/runs/migration/plan/speed.js';
 import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.js';

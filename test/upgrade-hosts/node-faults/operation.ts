@@ -1,4 +1,4 @@
-import type { StateName } from '../../../src/cluster/runs/state-name.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
 import type { LabHost } from '../../lab/lab-host.js';
 import type { ClusterKind } from './clusters.js';
 import type { Fault } from './faults.js';

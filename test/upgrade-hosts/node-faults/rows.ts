@@ -1,5 +1,5 @@
 import * as fc from 'fast-check';
-import type { RunKind } from '../../../src/cluster/runs/run-kind.js';
+import type { RunKind } from '../../../src/cluster/stored-runs/run-kind.js';
 import { position, seeded } from '../../helpers/properties.js';
 import { type ClusterKind, clusters } from './clusters.js';
 import type { Fault } from './faults.js';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StateName } from '../../../src/cluster/runs/state-name.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
 import type { Lab } from '../../lab/lab.js';
 import { stopwatch } from '../../lab/report.js';
 import { until } from '../../lab/until.js';

@@ -3,7 +3,7 @@
 import { joinNames, queueSubjects } from '../../../checks/finding.js';
 import type { Verdict } from '../../../checks/preflight/verdict.js';
 import { joinQueues } from '../../../checks/queue-list.js';
-import { type ConversionChoices, vhostOfQueueType } from '../../../cluster/runs/run-options.js';
+import { type ConversionChoices, vhostOfQueueType } from '../../../cluster/stored-runs/run-options.js';
 import { reasonOfLease, reasonToStay } from '../../../queues/quorum/convert.js';
 import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.js';
 import { atLeastOncePrice, isAtLeastOnce } from '../../../queues/quorum/settings.js';

@@ -3,7 +3,7 @@ import { withSettingsFile } from '../../../checks/preflight/advised-settings.js'
 import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.js';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import { type Override, splitQueueTypes } from '../../../cluster/runs/run-options.js';
+import { type Override, splitQueueTypes } from '../../../cluster/stored-runs/run-options.js';
 import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.js';
 import { commandToType, optionToAdd } from '../../../text/advice.js';
 import { hasFeature } from '../../../versions/capabilities.js';

@@ -6,7 +6,7 @@ import {
   parameterLimitBytes,
   parameterLimitText,
   someCount,
-} from '../../../cluster/runs/packed-records.js';
+} from '../../../cluster/stored-runs/packed-records.js';
 import { counted } from '../../../format/prose.js';
 import { hasFeature } from '../../../versions/capabilities.js';
 import { advisingSelection, finding } from '../../vhosts/findings.js';

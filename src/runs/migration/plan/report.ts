@@ -2,7 +2,7 @@ import { printJson } from '../../../api/json.js';
 import { joinNames } from '../../../checks/finding.js';
 import { toStored } from '../../../checks/preflight/verdict.js';
 import type { Cluster } from '../../../cluster/cluster.js';
-import { splitQueueTypes } from '../../../cluster/runs/run-options.js';
+import { splitQueueTypes } from '../../../cluster/stored-runs/run-options.js';
 import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../definitions/mirroring-policies.js';
 import { counted, folded } from '../../../format/prose.js';
 import type { Result } from '../../../format/result.js';

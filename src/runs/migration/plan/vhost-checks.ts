@@ -1,7 +1,7 @@
 import { printJson } from '../../../api/json.js';
 import type { Queue } from '../../../api/queues.js';
 import { type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
-import { hasStaleMirror } from '../../../checks/queues/mirrors.js';
+import { hasStaleMirror } from '../../../checks/queue-health/mirrors.js';
 import { duration } from '../../../format/time-text.js';
 import { typeOfQueue } from '../../../queues/quorum/convert.js';
 import { currentPolicy, withDefaults } from '../../../queues/quorum/policies.js';

@@ -1,8 +1,8 @@
 import type { Queue } from '../../../api/queues.js';
 import type { Binding } from '../../../api/topology.js';
 import { requestsAtOnce } from '../../../async/side-by-side.js';
-import { flagsOf } from '../../../cluster/runs/command-line.js';
-import { queueTypeFor, splitQueueTypes } from '../../../cluster/runs/run-options.js';
+import { flagsOf } from '../../../cluster/stored-runs/command-line.js';
+import { queueTypeFor, splitQueueTypes } from '../../../cluster/stored-runs/run-options.js';
 import { isDeclarable } from '../../../definitions/own-objects.js';
 import { quorumCountLagMs } from '../../../queues/message-counts.js';
 import {

@@ -1,0 +1,49 @@
+// How a command that only reads ends soon after Ctrl-C or TERM, whether or not it heeds its signal.
+
+import { onAbort } from '../../async/on-abort.js';
+import { Interrupted } from '../../errors.js';
+import type { Invocation } from './invocation.js';
+
+/** ms that a command has to end by itself, with its own last words. */
+const grace = 1000;
+
+/** With these options, the plan of an operation starts a trial on the nodes, or holds or moves messages. */
+const activePlans = ['trial', 'put', 'to-origin', 'measure'];
+
+/** An operation pauses in a known state instead. */
+export function onlyReads({ command, input: { args, flags } }: Pick<Invocation, 'command' | 'input'>): boolean {
+  const isGiven = (option: string) => Boolean((flags as Record<string, unknown>)[option]);
+  if (typeof command.onlyReads === 'object') return !isGiven(command.onlyReads.unless);
+  if (command.stopsGracefully) {
+    const [name = ''] = Object.entries(command.args).find(([, { takesAction }]) => takesAction) ?? [];
+    const [action] = [args[name]].flat();
+    return action === 'status' || action === 'history' || (action === 'plan' && !activePlans.some(isGiven));
+  }
+  return command.onlyReads || command.repeatable || flags['dry-run'];
+}
+
+/** A thread is not worth its start for a short command. But a regular expression can take hours on one name. */
+export const watchdogDelay = ({ input: { flags } }: Pick<Invocation, 'input'>): number =>
+  (flags.filter ?? flags.pattern) === undefined ? 200 : 0;
+
+/** Resolves like `work`. Throws Interrupted and abandons it, if it outlasts the signal by more than the grace. */
+export function abandonAfterSignal<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  let stop = () => {};
+  return new Promise<Value>((resolve, reject) => {
+    let timer: NodeJS.Timeout | undefined;
+    const giveUp = async () => {
+      // A node tool that is left alone would run on.
+      if (!(await import('../../ssh/follow.js')).isEndingPrograms()) reject(new Interrupted('interrupted'));
+    };
+    const onSignal = () => {
+      timer = setInterval(() => giveUp().catch(reject), grace);
+    };
+    stop = () => {
+      signal.removeEventListener('abort', onSignal);
+      clearInterval(timer);
+    };
+    if (signal.aborted) onSignal();
+    else onAbort(signal, onSignal);
+    work.then(resolve, reject);
+  }).finally(() => stop());
+}

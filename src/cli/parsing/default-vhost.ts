@@ -1,0 +1,24 @@
+import { toolOption } from '../../cluster/tool-words.js';
+import type { Settings } from '../../config/settings.js';
+import type { CommandClass } from '../declaration/command.js';
+import { operationActions } from '../flags/rolling.js';
+import type { ParsedInput } from './parse.js';
+
+/** Puts the cluster's default virtual host where the command would take `/`. Where no -p means all, it stays so. */
+export function withDefaultVhost(command: CommandClass, input: ParsedInput, { vhost }: Settings): ParsedInput {
+  const flag = command.flags.vhost;
+  const { flags, args, forward } = input;
+  if (vhost === undefined || input.namesVhost || !(flag?.default === '/' || flag?.defaultsToRoot)) return input;
+  if (['all-vhosts', 'across-all-vhosts', 'global'].some((name) => flags[name] === true)) return input;
+  // health looks at all virtual hosts, and -p belongs only to its --queues.
+  if (flag.belongsTo?.every((name) => flags[name] === undefined)) return input;
+  // For an open run, -p selects among the runs.
+  const first = Object.entries(command.args).flatMap(([name, arg]) => (arg.takesAction ? [args[name]].flat() : []))[0];
+  if (operationActions.some((action) => action === first && action !== 'run' && action !== 'plan')) return input;
+  return {
+    ...input,
+    flags: { ...flags, vhost: vhost.value },
+    forward: flag.rabbitctlOnly ? forward : [...toolOption('vhost', vhost.value), ...forward],
+    defaultVhost: vhost.value,
+  };
+}

@@ -1,0 +1,12 @@
+import type { Term } from '../../format/erlang/term.js';
+import { type Result, value } from '../../format/result.js';
+import type { Context } from '../declaration/context.js';
+
+/** Returns text as the node tools print `{ok, Text}`. JSON adds the node name and may use another form of the value. */
+export async function okValue(
+  { cluster, outputFormat }: Pick<Context<unknown, unknown>, 'cluster' | 'outputFormat'>,
+  text: string,
+  json: Term = text,
+): Promise<Result> {
+  return value(outputFormat === 'json' ? { node: (await cluster.answering()).name, result: 'ok', value: json } : text);
+}

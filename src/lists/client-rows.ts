@@ -1,0 +1,82 @@
+import { type Connection, inVhost, listClientConnections } from '../api/connections.js';
+import type { ManagementApi } from '../api/management-api.js';
+import { getFullOverview } from '../api/overview.js';
+import { rateOf } from '../api/shapes.js';
+import type { Items } from '../async/items.js';
+import { asUnknown } from '../errors.js';
+import type { Term } from '../format/erlang/term.js';
+import { counted } from '../format/prose.js';
+import type { Row, Rows } from '../format/result.js';
+import { visible } from '../format/visible.js';
+import {
+  byteRate,
+  type Client,
+  channelCount,
+  clientRate,
+  groupClients,
+  listClients,
+  newConnections,
+  topClientsText,
+} from '../status/clients.js';
+import { commandToType } from '../text/advice.js';
+import { amountTerm } from './columns/rates.js';
+
+type Note = (line: string) => void;
+
+/** One row for each client, those with most connections first. */
+export async function clientRows(
+  api: ManagementApi,
+  note: Note,
+  vhost?: string,
+): Promise<Rows & { readonly rows: readonly Row[] }> {
+  const [clients, overview] = await Promise.all([listClients(api, undefined, vhost), getFullOverview(api)]);
+  const now = Date.now();
+  const opened = rateOf(overview.churn_rates, 'connection_created') ?? 0;
+  const listed = clients.reduce((sum, client) => sum + (newConnections(client, now) ?? 0), 0);
+  // The rate covers about 5 s.
+  if (vhost === undefined && opened >= 1 && listed < (opened * 5) / 2)
+    note(
+      `Clients open ${opened} connections a second, and most of these close before they can be listed. To see which clients: ${commandToType('health', [], { 'connection-churn': '0' })}`,
+    );
+  const columns: Readonly<Record<string, (client: Client) => Term>> = {
+    user: ({ user }) => user,
+    peer_host: ({ host }) => host,
+    connection_name: ({ name }) => name,
+    connections: ({ connections }) => connections.length,
+    new_connections: (client) => amountTerm(newConnections(client, now)),
+    channels: (client) => amountTerm(channelCount(client)),
+    publish_rate: (client) => amountTerm(clientRate(client, 'publish')),
+    deliver_rate: (client) => amountTerm(clientRate(client, 'deliver_get')),
+    unroutable_rate: (client) => amountTerm(clientRate(client, 'drop_unroutable', 'return_unroutable')),
+    recv_oct_rate: (client) => amountTerm(byteRate(client, 'recv_oct')),
+    send_oct_rate: (client) => amountTerm(byteRate(client, 'send_oct')),
+  };
+  const rows = clients.map((client) => Object.values(columns).map((cell) => cell(client)));
+  return { kind: 'rows', columns: Object.keys(columns), rows, streamed: true };
+}
+
+/** Passes on the connections that the statistics have for `vhost`, and then counts the others. They need `name` and `vhost`. */
+export async function* namingUnlisted(
+  api: ManagementApi,
+  sampled: Items<Connection>,
+  note: Note,
+  vhost?: string,
+): Items<Connection> {
+  const listed = new Set<string | undefined>();
+  for await (const batch of sampled) {
+    for (const { name } of batch) listed.add(name);
+    yield batch.filter(inVhost(vhost));
+  }
+  const all = await listClientConnections(api).catch(asUnknown);
+  const missing = (all ?? [])
+    .filter(inVhost(vhost))
+    .filter(({ name }) => !listed.has(name))
+    .map((one) => ({ ...one }));
+  if (all === undefined) note('Warning: the server did not say whether its statistics have all connections.');
+  if (missing.length === 0) return;
+  note(
+    visible(
+      `Warning: this list lacks ${counted(missing.length, 'connection')} without statistics: ${topClientsText(groupClients(missing))}. They are new, or their node does not report. To count all: ${commandToType('list_connections', [], { vhost, 'group-clients': true })}`,
+    ),
+  );
+}

@@ -1,0 +1,208 @@
+import type { ManagementApi } from '../../api/management-api.js';
+import { hasStatisticsDisabled } from '../../api/overview.js';
+import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../api/queues.js';
+import { prefetchOrEmpty } from '../../api/refusals.js';
+import { type Items, prefetchFirstBatch } from '../../async/items.js';
+import { invokedTool } from '../../cli/process/program.js';
+import { NotOverHttp } from '../../errors.js';
+import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.js';
+import { withDownQueues } from '../../queues/down-queues.js';
+import { type Feature, hasFeature } from '../../versions/capabilities.js';
+import { isExactOverHttp, scalarTerm } from './http-column.js';
+import { messageRateColumn } from './rates.js';
+
+export interface QueueColumn {
+  /** The HTTP source fields; undefined if only the node tool has the column. */
+  readonly fields: readonly string[] | undefined;
+  /** The value depends on the version. */
+  readonly versioned?: true;
+  /** Older versions refuse it; only with `versioned`. */
+  readonly since?: Feature;
+  readonly term: (queue: Queue, version: string) => Term;
+}
+
+type QueueType = 'classic' | 'quorum' | 'stream';
+
+const emptyAtom = new Atom('');
+const onlyOnNode: QueueColumn = { fields: undefined, term: () => emptyAtom };
+
+/** A column with a field's value for the queue types that report it (rabbit_*_queue.erl `info_keys`); empty for the others. */
+const field = (name: string, ...types: readonly QueueType[]): QueueColumn => ({
+  fields: [name],
+  term: (queue) =>
+    types.length === 0 || types.some((type) => type === queue.type) ? scalarTerm(queue[name]) : emptyAtom,
+});
+
+/** The statistics of a quorum queue have its size, which the node tool leaves empty. */
+const bytesColumn = (name: string): QueueColumn => ({
+  fields: [name],
+  term: (queue) =>
+    queue.type === 'classic' || (queue.type === 'quorum' && invokedTool() === undefined)
+      ? scalarTerm(queue[name])
+      : emptyAtom,
+});
+
+const atom = (name: string): QueueColumn => ({
+  fields: [name],
+  term: (queue) => (typeof queue[name] === 'string' ? new Atom(queue[name]) : emptyAtom),
+});
+
+/** A fraction of time: float 1.0 for always, integer 0 without consumers. */
+const fractionColumn = (name: string): QueueColumn => ({
+  ...field(name, 'classic'),
+  term: (queue) =>
+    queue[name] === 1 && queue.type === 'classic' ? new Float(1) : field(name, 'classic').term(queue, ''),
+});
+
+/** Member columns of quorum queues and streams. Since 4.0.3, classic queues report their single node. */
+const memberColumn = (name: 'leader' | 'members' | 'online'): QueueColumn => ({
+  fields: [name, 'node'],
+  versioned: true,
+  since: 'leader_of_queue',
+  term: (queue, version) => {
+    if (queue.type === 'classic' && (name === 'online' || !hasFeature(version, 'classic_queue_leader')))
+      return emptyAtom;
+    if (name === 'leader') return new Atom(queue.leader ?? queue.node ?? '');
+    const names = queue[name] ?? (queue.type === 'classic' && queue.node !== undefined ? [queue.node] : []);
+    return names.map((node) => new Atom(node));
+  },
+});
+
+/** The columns that rabbitmqctl lacks. */
+export const ownQueueColumns: Readonly<Record<string, QueueColumn>> = {
+  publish_rate: messageRateColumn('consumers', 'publish'),
+  deliver_rate: messageRateColumn('consumers', 'deliver_get'),
+  ack_rate: messageRateColumn('consumers', 'ack'),
+};
+
+/** rabbitmqctl's info keys, with their HTTP fields and their conversion to terms. */
+export const queueColumns: Readonly<Record<string, QueueColumn>> = {
+  name: field('name'),
+  durable: field('durable'),
+  auto_delete: field('auto_delete'),
+  arguments: { fields: ['arguments'], versioned: true, term: (queue) => new AmqpTable(argumentsOf(queue)) },
+  policy: field('policy'),
+  pid: onlyOnNode,
+  owner_pid: onlyOnNode,
+  exclusive: field('exclusive', 'classic'),
+  exclusive_consumer_pid: onlyOnNode,
+  exclusive_consumer_tag: field('exclusive_consumer_tag', 'classic'),
+  messages_ready: field('messages_ready'),
+  messages_unacknowledged: field('messages_unacknowledged'),
+  messages: {
+    fields: ['messages'],
+    // An MQTT QoS 0 queue stores nothing: messages go to the connection or are dropped.
+    term: (queue) => scalarTerm(queue.messages ?? (isQos0(queue) ? 0 : undefined)),
+  },
+  messages_ready_ram: field('messages_ready_ram', 'classic'),
+  messages_unacknowledged_ram: field('messages_unacknowledged_ram', 'classic'),
+  messages_ram: field('messages_ram', 'classic', 'quorum'),
+  messages_persistent: field('messages_persistent', 'classic'),
+  message_bytes: bytesColumn('message_bytes'),
+  message_bytes_ready: bytesColumn('message_bytes_ready'),
+  message_bytes_unacknowledged: bytesColumn('message_bytes_unacknowledged'),
+  message_bytes_ram: field('message_bytes_ram', 'classic', 'quorum'),
+  message_bytes_persistent: bytesColumn('message_bytes_persistent'),
+  head_message_timestamp: field('head_message_timestamp', 'classic'),
+  disk_reads: onlyOnNode,
+  disk_writes: onlyOnNode,
+  consumers: field('consumers'),
+  consumer_utilisation: fractionColumn('consumer_utilisation'),
+  consumer_capacity: { ...fractionColumn('consumer_capacity'), versioned: true, since: 'consumer_capacity_of_queue' },
+  memory: field('memory'),
+  slave_pids: onlyOnNode,
+  synchronised_slave_pids: onlyOnNode,
+  mirror_pids: onlyOnNode,
+  synchronised_mirror_pids: onlyOnNode,
+  state: atom('state'),
+  type: { fields: ['type'], term: (queue) => (isQos0(queue) ? new Atom('MQTT QoS 0') : atom('type').term(queue, '')) },
+  leader: memberColumn('leader'),
+  members: memberColumn('members'),
+  online: memberColumn('online'),
+  operator_policy: { ...field('operator_policy'), versioned: true, since: 'operator_policy_of_queue' },
+  effective_policy_definition: onlyOnNode,
+  ...ownQueueColumns,
+};
+
+/** The type is either the module name or, in the statistics, the display name. */
+const isQos0 = ({ type }: Queue): boolean => type === 'rabbit_mqtt_qos0_queue' || type === 'MQTT QoS 0';
+
+/** True if the queue's arguments from HTTP reproduce rabbitmqctl's output. */
+export const hasExactArguments = (queue: Queue, version: string): boolean =>
+  isExactOverHttp(argumentsOf(queue), hasFeature(version, 'queue_arguments_sorted'));
+
+const argumentsOf = (queue: Queue): Properties => (queue.arguments ?? {}) as Properties;
+
+/** Returns the HTTP fields to request. Includes `type`, which decides which columns are empty. */
+export function httpFields(names: readonly string[], withNode: boolean): readonly string[] {
+  const fields = names.flatMap((name) => queueColumns[name]?.fields ?? []);
+  return [...new Set(['name', 'vhost', 'type', ...fields, ...(withNode ? ['node'] : [])])];
+}
+
+const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'];
+
+/**
+ * Streams a virtual host's queues with the given fields. Sends a second request only if the cheap totals are missing
+ * for a queue (streams, in every version so far). As in rabbitmqctl, an unknown virtual host gives an empty list.
+ */
+export function queuesWithTotals(
+  api: ManagementApi,
+  vhost: string,
+  fields: readonly string[],
+  asTool: boolean,
+): Promise<Items<Queue>> {
+  return prefetchOrEmpty(api, withDownQueues(api, { vhost, fields, asTool }, streamWithTotals(api, vhost, fields)));
+}
+
+async function* streamWithTotals(api: ManagementApi, vhost: string, fields: readonly string[]): Items<Queue> {
+  const wanted = fields.filter((field) => totalFields.includes(field));
+  const hasTotals = (queue: Queue) => wanted.every((field) => queue[field] !== undefined);
+  const rest: Queue[] = [];
+  // The statistics can name a former replica for minutes. `listQueues` corrects them by the queue's record.
+  const hasPlacement = fields.some((field) => ['members', 'leader', 'online'].includes(field));
+  const batches = hasPlacement
+    ? [await listQueues(api, vhost, [...fields, 'members'])]
+    : queueItems(api, vhost, fields);
+  for await (const batch of batches) {
+    if (rest.length === 0 && batch.every(hasTotals)) yield batch;
+    // The rest waits for the second answer: their order is the server's.
+    else rest.push(...batch);
+  }
+  if (rest.length > 0) yield fillMissing(rest, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
+}
+
+/** Fills missing fields from the second response. */
+function fillMissing(queues: readonly Queue[], others: readonly Queue[], fields: readonly string[]): readonly Queue[] {
+  const byName = new Map(others.map((queue) => [queue.name, queue]));
+  return queues.map((queue) => {
+    const other = byName.get(queue.name);
+    return { ...queue, ...Object.fromEntries(fields.map((field) => [field, queue[field] ?? other?.[field]])) };
+  });
+}
+
+/**
+ * Passes the queues through, for a list in which a blank cell means "none". Throws NotOverHttp before the first queue
+ * if the fields need statistics and the node collects none. A new queue without statistics is still listed.
+ */
+export async function requireStatistics(
+  api: ManagementApi,
+  fields: readonly string[],
+  queues: Promise<Items<Queue>>,
+): Promise<Items<Queue>> {
+  return prefetchFirstBatch(checkStatistics(api, fields, await queues));
+}
+
+async function* checkStatistics(api: ManagementApi, fields: readonly string[], queues: Items<Queue>): Items<Queue> {
+  const statistics = fields.filter(isStatisticsColumn);
+  let isChecked = statistics.length === 0;
+  for await (const batch of queues) {
+    if (!isChecked && batch.length > 0) {
+      const none = batch.every((queue) => statistics.every((field) => queue[field] === undefined));
+      if (none && (await hasStatisticsDisabled(api))) {
+        throw new NotOverHttp(`this node has statistics disabled, so HTTP cannot provide ${statistics.join(', ')}`);
+      }
+      isChecked = true;
+    }
+    yield batch;
+  }
+}

@@ -1,0 +1,52 @@
+// The statistics show a consumer only some seconds after it has subscribed. A queue knows it at once.
+
+import type { Queue } from '../api/queues.js';
+import { collectItems, type Items } from '../async/items.js';
+import type { Context } from '../cli/declaration/context.js';
+import { invokedTool } from '../cli/process/program.js';
+import { hasOnlyOneUrl } from '../cli/running/http-alone.js';
+import type { Settings } from '../config/settings.js';
+import { asUnknown, TimedOut, Unavailable } from '../errors.js';
+import type { ToolNode } from '../queues/ask-queues.js';
+import { askConsumerCounts } from '../queues/consumer-counts.js';
+
+type AskingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'note' | 'reportGap'>;
+
+/** Returns the current counts of these queues, in one call of a node. Undefined if no node can be asked. */
+export async function currentConsumers(
+  { cluster, settings, note, reportGap }: AskingContext,
+  queues: readonly Queue[],
+): Promise<readonly (number | undefined)[] | undefined> {
+  if (queues.length === 0 || !mayReachNode(settings)) return undefined;
+  const node = await cluster.answering();
+  // A queue on a frozen node never answers.
+  const deadline = 10_000 + 5 * queues.length;
+  const tool: ToolNode['tool'] = (name, words, options) => node.tool(name, words, { ...options, deadline });
+  return askConsumerCounts({ name: node.name, tool }, queues).catch((error: Error) => {
+    asUnknown(error);
+    const problem = `a consumer that has just subscribed may not be counted: ${error.message}`;
+    // Without a working login on the machine, the statistics are all that there is.
+    if (error instanceof TimedOut) reportGap(new Unavailable(problem));
+    else note(`Warning: ${problem}`);
+    return undefined;
+  });
+}
+
+/** Asks the queues whose statistics show no consumer. They need `state` and `consumers`. */
+export async function* confirmingZeros(context: AskingContext, listed: Items<Queue>): Items<Queue> {
+  const all = await collectItems(listed);
+  const idle = all.filter(
+    ({ consumers, state }) => !consumers && !['down', 'stopped', 'crashed'].includes(state ?? ''),
+  );
+  const counts = new Map((await currentConsumers(context, idle))?.map((count, at) => [idle[at], count]));
+  yield all.map((queue) => (counts.has(queue) ? ({ ...queue, consumers: counts.get(queue) } as Queue) : queue));
+}
+
+/** A URL alone may be a load balancer's, where an attempt to log in only costs time. */
+function mayReachNode(settings: Settings): boolean {
+  if (settings.apiOnly.value) return false;
+  const [{ api, ssh }] = settings.nodes;
+  const isBareUrl = hasOnlyOneUrl(settings) && api.url.origin !== 'built in' && ssh.host.origin.startsWith('host of ');
+  // Links are usually installed on the broker's own machine.
+  return !isBareUrl || (ssh.host.value === undefined && invokedTool() !== undefined);
+}

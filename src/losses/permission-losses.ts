@@ -1,0 +1,42 @@
+import { isDeepStrictEqual } from 'node:util';
+import { getOverview } from '../api/overview.js';
+import { listUserPermissions, listUserTopicPermissions } from '../api/permissions.js';
+import { unlessNotFound } from '../api/refusals.js';
+import type { Loss } from '../queues/loss.js';
+import { hasFeature } from '../versions/capabilities.js';
+import { type ClosingContext, closingLosses } from './closing-losses.js';
+
+interface PermissionChange {
+  readonly username: string;
+  /** The default is every virtual host. */
+  readonly vhost?: string;
+  /** The new patterns, and the exchange of a topic permission. Absent if the permissions are cleared. */
+  readonly wanted?: Readonly<Record<string, string>>;
+}
+
+/** The `sideEffects` of a change of permissions, after which newer brokers close the user's connections. */
+export async function permissionLosses(
+  context: ClosingContext,
+  { username, vhost, wanted }: PermissionChange,
+  httpError: unknown,
+): Promise<readonly Loss[]> {
+  const { cluster } = context;
+  const closes = (version = '') => hasFeature(version, 'permission_changes_disconnect');
+  const find = (kept: readonly unknown[]) =>
+    closingLosses(
+      context,
+      (client) => client.user === username && client.vhost === (vhost ?? client.vhost) && !kept.includes(client.vhost),
+      httpError,
+    );
+  if (httpError !== undefined) {
+    // The version costs more than the question, so it is asked last.
+    const found = find([]);
+    const isHarmless = await found.then(({ length }) => length === 0).catch(() => false);
+    return isHarmless || !closes((await cluster.version()).rabbitmq) ? [] : found;
+  }
+  if (!closes((await getOverview(cluster.api, ['rabbitmq_version'])).rabbitmq_version)) return [];
+  const list = wanted && 'exchange' in wanted ? listUserTopicPermissions : listUserPermissions;
+  const present = wanted === undefined ? [] : ((await unlessNotFound(list(cluster.api, username))) ?? []);
+  const unchanged = present.filter((one) => isDeepStrictEqual(one, { ...one, ...wanted }));
+  return find(unchanged.map((one) => one.vhost));
+}

@@ -1,0 +1,25 @@
+import { hasBooted } from '../cluster/booted.js';
+import type { Node } from '../cluster/cluster.js';
+import { fallBackIfDisconnected } from '../cluster/fallback.js';
+import { NotOverHttp } from '../errors.js';
+import { localListeners } from './listeners.js';
+
+/** Whether the node has ended its boot. Throws NotOverHttp if the node tool must decide, and the errors of the API. */
+export async function isBooted(node: Node): Promise<boolean> {
+  const answer = await fallBackIfDisconnected(hasBooted(node));
+  if (answer !== undefined) return answer;
+  // Before 3.8.10 the user may lack the tag for the listeners. With --api-only, that is then the error.
+  const cause = await localListeners(node).then(
+    () => undefined,
+    (error: unknown) => error,
+  );
+  throw new NotOverHttp(`HTTP lists no AMQP listener of ${node.name}, so it does not show whether the boot has ended`, {
+    cause,
+  });
+}
+
+/** The node tool's words. Scripts look for them. */
+export const bootMessage = (node: string, isOver: boolean): string =>
+  isOver
+    ? `RabbitMQ on node ${node} is fully booted and running`
+    : `RabbitMQ on node ${node} is not running or has not fully booted yet (check with is_booting)`;
