@@ -2,10 +2,10 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { parseCLI } from 'vitest/node';
-import { timeLimits } from './test/helpers/time-limits.js';
-import LongestFirst from './test/runner/longest-first.js';
-import { JournalReporter, passedFiles } from './test/runner/test-journal.js';
-import { runsTier, slowUnitFiles, tierOf } from './test/runner/tiers.js';
+import { timeLimits } from './test/helpers/time-limits.ts';
+import LongestFirst from './test/runner/longest-first.ts';
+import { JournalReporter, passedFiles } from './test/runner/test-journal.ts';
+import { runsTier, slowUnitFiles, tierOf } from './test/runner/tiers.ts';
 
 const { filter: paths } = parseCLI(['vitest', ...process.argv.slice(2)]);
 // Workers inherit the variable.

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { type Command, type Interfaces, settings } from '@oclif/core';
-import { type ImportCommand, ImportingPlugin, type Program } from '../src/cli/oclif-config.js';
+import { type ImportCommand, ImportingPlugin, type Program } from '../src/cli/oclif-config.ts';
 
 /** Lets oclif find the commands in src/commands and generate their manifest, as `oclif manifest` does. */
 export async function describeProgram(root: string, importCommand: ImportCommand): Promise<Program> {

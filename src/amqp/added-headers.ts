@@ -1,5 +1,5 @@
-import type { Message } from './message.js';
-import type { Delivery } from './session.js';
+import type { Message } from './message.ts';
+import type { Delivery } from './session.ts';
 
 /** Drops the headers that the queue adds to a delivery: they are not part of the message. */
 export function withoutHeaders(message: Message, names: readonly string[]): Message {

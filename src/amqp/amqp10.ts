@@ -1,14 +1,14 @@
 // Since 4.0, the broker stores AMQP 1.0 messages as they are, and converts them for each reader of AMQP 0-9-1
 // (mc_amqpl:convert_from). Before, the plugin converted them on arrival, so a copy has all that the queue had.
 
-import { listConnections } from '../api/connections.js';
-import { getCurrentUser } from '../api/users.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { canSeeAllObjects } from '../cluster/visibility.js';
-import { asUnknown } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { Message } from './message.js';
+import { listConnections } from '../api/connections.ts';
+import { getCurrentUser } from '../api/users.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { canSeeAllObjects } from '../cluster/visibility.ts';
+import { asUnknown } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { Message } from './message.ts';
 
 /** What the conversion loses, as the object of a sentence. */
 export const amqp10Losses =

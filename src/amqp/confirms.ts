@@ -1,9 +1,9 @@
-import { stopwatch } from '../async/clock.js';
-import { onAbort } from '../async/on-abort.js';
-import { CheckFailed, type CliError, Interrupted, TimedOut } from '../errors.js';
-import type { Message } from './message.js';
-import type { AmqpSession, PublishOutcome } from './session.js';
-import { Wakeup } from './wakeup.js';
+import { stopwatch } from '../async/clock.ts';
+import { onAbort } from '../async/on-abort.ts';
+import { CheckFailed, type CliError, Interrupted, TimedOut } from '../errors.ts';
+import type { Message } from './message.ts';
+import type { AmqpSession, PublishOutcome } from './session.ts';
+import { Wakeup } from './wakeup.ts';
 
 /** At most this many messages, or bytes, wait for their confirm. A larger message is sent alone. */
 const windowSize = 1000;

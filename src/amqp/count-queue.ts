@@ -1,10 +1,10 @@
 import { setTimeout } from 'node:timers/promises';
-import { getQueue, getQueueCounts, type Queue } from '../api/queues.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { Unavailable } from '../errors.js';
-import { isServing } from '../queues/shards.js';
-import { commandToType } from '../text/advice.js';
-import type { AmqpSession } from './session.js';
+import { getQueue, getQueueCounts, type Queue } from '../api/queues.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { Unavailable } from '../errors.ts';
+import { isServing } from '../queues/shards.ts';
+import { commandToType } from '../text/advice.ts';
+import type { AmqpSession } from './session.ts';
 
 /** In ms. The state and the counts over HTTP follow the queue within about 5 s. */
 const [pause, patience] = [250, 15_000];

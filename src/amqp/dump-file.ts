@@ -1,7 +1,7 @@
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { fileError, writingFile } from '../system/file-error.js';
-import { isWindows } from '../system/platform.js';
+import { fileError, writingFile } from '../system/file-error.ts';
+import { isWindows } from '../system/platform.ts';
 
 /** A new file that holds only whole lines, unless the process is killed. Its methods throw FileError. */
 export class DumpFile {

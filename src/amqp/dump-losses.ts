@@ -1,9 +1,9 @@
-import type { Cluster } from '../cluster/cluster.js';
-import { type Loss, queueObject } from '../queues/loss.js';
-import { findDeliveryLimit } from '../queues/rules/delivery-limit.js';
-import { countLastDeliveries, isEmpty, requeueLosses } from '../queues/rules/last-delivery.js';
-import { findAmqp10Use } from './amqp10.js';
-import type { DumpRequest } from './dump.js';
+import type { Cluster } from '../cluster/cluster.ts';
+import { type Loss, queueObject } from '../queues/loss.ts';
+import { findDeliveryLimit } from '../queues/rules/delivery-limit.ts';
+import { countLastDeliveries, isEmpty, requeueLosses } from '../queues/rules/last-delivery.ts';
+import { findAmqp10Use } from './amqp10.ts';
+import type { DumpRequest } from './dump.ts';
 
 type Request = Pick<DumpRequest, 'vhost' | 'queue' | 'removes' | 'limit' | 'allowsInexact'>;
 

@@ -1,9 +1,9 @@
-import type { Queue } from '../api/queues.js';
-import { mapMissingObject } from '../api/vhosts.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { DataError } from '../errors.js';
-import { typeOfQueue } from '../queues/quorum/convert.js';
-import { getDefinition } from '../queues/rules/delivery-limit.js';
+import type { Queue } from '../api/queues.ts';
+import { mapMissingObject } from '../api/vhosts.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { DataError } from '../errors.ts';
+import { typeOfQueue } from '../queues/quorum/convert.ts';
+import { getDefinition } from '../queues/rules/delivery-limit.ts';
 
 /** Returns a queue's definition with its type. Throws DataError if it does not exist, and the errors of the API. */
 export async function findQueue(

@@ -1,10 +1,10 @@
 // Publishing does not renew the lease of a queue (`x-expires`, or the policy key `expires`). A passive declaration
 // renews that of a classic queue. A quorum queue needs a fetch or a consumer, and those mark or reorder messages.
-import { systemClock } from '../async/clock.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { CliError } from '../errors.js';
-import { openAmqp } from './open.js';
-import type { AmqpSession, SessionOptions } from './session.js';
+import { systemClock } from '../async/clock.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { CliError } from '../errors.ts';
+import { openAmqp } from './open.ts';
+import type { AmqpSession, SessionOptions } from './session.ts';
 
 export interface LeasedQueue {
   readonly name: string;

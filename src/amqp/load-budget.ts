@@ -1,7 +1,7 @@
 import { setTimeout } from 'node:timers/promises';
-import { CheckFailed } from '../errors.js';
-import { quorumCountLagMs } from '../queues/message-counts.js';
-import { bytesIn, type Filling, type LengthLimits } from '../queues/rules/room.js';
+import { CheckFailed } from '../errors.ts';
+import { quorumCountLagMs } from '../queues/message-counts.ts';
+import { bytesIn, type Filling, type LengthLimits } from '../queues/rules/room.ts';
 
 /** Both give the ready messages, because only these count against a length limit. */
 export interface Gauges {

@@ -1,11 +1,11 @@
-import { checkAlarms } from '../api/health.js';
-import { type ManagementApi, path } from '../api/management-api.js';
-import { getNodeWithMemory, listNodes } from '../api/nodes.js';
-import type { Queue } from '../api/queues.js';
-import { asRecord } from '../api/shapes.js';
-import { stopwatch } from '../async/clock.js';
-import { asUnknown, CheckFailed } from '../errors.js';
-import { counted } from '../format/prose.js';
+import { checkAlarms } from '../api/health.ts';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import { getNodeWithMemory, listNodes } from '../api/nodes.ts';
+import type { Queue } from '../api/queues.ts';
+import { asRecord } from '../api/shapes.ts';
+import { stopwatch } from '../async/clock.ts';
+import { asUnknown, CheckFailed } from '../errors.ts';
+import { counted } from '../format/prose.ts';
 
 /** Holding further messages would raise a memory alarm, or prolong one. The caller adds the advice. */
 export class LowMemory extends CheckFailed {}

@@ -1,9 +1,9 @@
 // One line of a message file. docs/message-reference.md describes the format; a change of its meaning needs a new version.
 import { isUtf8 } from 'node:buffer';
-import { DataError } from '../errors.js';
-import type { HeaderTypes, Message, Properties } from './message.js';
-import { filterForOversizedHeaders, OversizedHeaders } from './oversized-headers.js';
-import { fromBase64, isShortString, isTable, isText } from './publish-options.js';
+import { DataError } from '../errors.ts';
+import type { HeaderTypes, Message, Properties } from './message.ts';
+import { filterForOversizedHeaders, OversizedHeaders } from './oversized-headers.ts';
+import { fromBase64, isShortString, isTable, isText } from './publish-options.ts';
 
 const version = 1;
 

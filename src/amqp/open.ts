@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
-import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.js';
-import { AccessRefused, ApiUnavailable, ownPermissionsHint } from '../api/errors.js';
+import { type ApiSettings, type Endpoint, endpointFromUrl, hostAndPort, parseEndpoint } from '../api/api-settings.ts';
+import { AccessRefused, ApiUnavailable, ownPermissionsHint } from '../api/errors.ts';
 import {
   getListeners,
   getOverview,
@@ -9,13 +9,13 @@ import {
   isTcp,
   type Listener,
   listenerPlace,
-} from '../api/overview.js';
-import { getCurrentUser, setsOwnPermissions } from '../api/users.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { asUnknown, ConfigError, Defect, Unavailable, UsageError } from '../errors.js';
-import { hideLogin } from '../text/hide-secrets.js';
-import { isSameCluster, listsConnection } from './same-cluster.js';
-import { AmqpSession, refusedVhostCauses, type SessionOptions } from './session.js';
+} from '../api/overview.ts';
+import { getCurrentUser, setsOwnPermissions } from '../api/users.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { asUnknown, ConfigError, Defect, Unavailable, UsageError } from '../errors.ts';
+import { hideLogin } from '../text/hide-secrets.ts';
+import { isSameCluster, listsConnection } from './same-cluster.ts';
+import { AmqpSession, refusedVhostCauses, type SessionOptions } from './session.ts';
 
 export interface AmqpOptions extends SessionOptions {
   /** `amqp://HOST:PORT` or `amqps://HOST:PORT`, from --amqp-url. By default, the node that answers HTTP. */
@@ -152,7 +152,7 @@ function amqpEndpoint(host: string, secure: boolean, port = secure ? 5671 : 5672
 
 async function connect(endpoint: Endpoint, settings: ApiSettings, signal: AbortSignal | undefined): Promise<Duplex> {
   const { proxy: _onlyForHttp, ...direct } = settings;
-  const { createConnector } = await import('../api/connector.js');
+  const { createConnector } = await import('../api/connector.ts');
   try {
     return await createConnector(endpoint, { ...direct, isHttp: false }, signal ?? new AbortController().signal)();
   } catch (cause) {

@@ -1,14 +1,17 @@
-import { DataError } from '../errors.js';
-import { isWindows } from '../system/platform.js';
-import { commandInSh } from '../text/advice.js';
-import { type Message, maxHeaderBytes } from './message.js';
-import { isTable, publishOptions } from './publish-options.js';
+import { DataError } from '../errors.ts';
+import { isWindows } from '../system/platform.ts';
+import { commandInSh } from '../text/advice.ts';
+import { type Message, maxHeaderBytes } from './message.ts';
+import { isTable, publishOptions } from './publish-options.ts';
 
 export class OversizedHeaders extends DataError {
-  constructor(readonly filter: string) {
+  readonly filter: string;
+
+  constructor(filter: string) {
     super('the headers are larger than 64 KiB', {
       hint: 'To load this message, remove its largest headers from its line in the file.',
     });
+    this.filter = filter;
   }
 }
 

@@ -1,5 +1,5 @@
-import { DataError } from '../errors.js';
-import { type IntegerType, type Message, maxHeaderDepth, type TextProperty, textProperties } from './message.js';
+import { DataError } from '../errors.ts';
+import { type IntegerType, type Message, maxHeaderDepth, type TextProperty, textProperties } from './message.ts';
 
 /**
  * Converts properties to the options of amqplib's `publish`, with the type of each header in its `'!'` notation. The

@@ -1,11 +1,11 @@
 // For a fetch over HTTP that could not know beforehand which messages were on their last delivery.
 
-import { AccessRefused } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { type Message, publish } from '../api/messages.js';
-import { asRecord } from '../api/shapes.js';
-import { openEntrance } from '../queues/rules/entrance.js';
-import { WayIn } from './way-in.js';
+import { AccessRefused } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { type Message, publish } from '../api/messages.ts';
+import { asRecord } from '../api/shapes.ts';
+import { openEntrance } from '../queues/rules/entrance.ts';
+import { WayIn } from './way-in.ts';
 
 /** The header of a first delivery is the publisher's. */
 export const isLastDelivery = ({ redelivered, properties }: Message, limit: number): boolean =>

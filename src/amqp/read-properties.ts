@@ -1,5 +1,5 @@
 import { isUtf8 } from 'node:buffer';
-import { DataError } from '../errors.js';
+import { DataError } from '../errors.ts';
 import {
   type Headers,
   type HeaderType,
@@ -11,7 +11,7 @@ import {
   type Properties,
   type ScalarType,
   type TextProperty,
-} from './message.js';
+} from './message.ts';
 
 /**
  * Decodes the property flags and property list of a content header (AMQP 0-9-1, 4.2.6.1). amqplib's own decoder forgets

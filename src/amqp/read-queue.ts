@@ -1,8 +1,8 @@
-import { onAbort } from '../async/on-abort.js';
-import { Interrupted, TimedOut, Unavailable } from '../errors.js';
-import type { MemoryGuard } from './memory-guard.js';
-import type { AmqpSession, Delivery } from './session.js';
-import { Wakeup } from './wakeup.js';
+import { onAbort } from '../async/on-abort.ts';
+import { Interrupted, TimedOut, Unavailable } from '../errors.ts';
+import type { MemoryGuard } from './memory-guard.ts';
+import type { AmqpSession, Delivery } from './session.ts';
+import { Wakeup } from './wakeup.ts';
 
 export interface Chunk {
   readonly deliveries: readonly Delivery[];

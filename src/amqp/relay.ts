@@ -4,9 +4,9 @@ import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { FileError } from '../errors.js';
-import { isWindows } from '../system/platform.js';
-import { PropertyTap } from './property-tap.js';
+import { FileError } from '../errors.ts';
+import { isWindows } from '../system/platform.ts';
+import { PropertyTap } from './property-tap.ts';
 
 /**
  * Offers an open connection to amqplib, which can only dial an address, through a socket in a private directory. So

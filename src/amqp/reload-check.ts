@@ -1,12 +1,12 @@
-import { type CurrentUser, getCurrentUser } from '../api/users.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { DataError } from '../errors.js';
-import { isWindows } from '../system/platform.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from './amqp10.js';
-import { maxBodyBytes } from './message-line.js';
-import { filterForOversizedHeaders } from './oversized-headers.js';
-import type { Delivery } from './session.js';
+import { type CurrentUser, getCurrentUser } from '../api/users.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { DataError } from '../errors.ts';
+import { isWindows } from '../system/platform.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from './amqp10.ts';
+import { maxBodyBytes } from './message-line.ts';
+import { filterForOversizedHeaders } from './oversized-headers.ts';
+import type { Delivery } from './session.ts';
 
 interface ReloadOptions {
   readonly removes: boolean;

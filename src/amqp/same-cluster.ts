@@ -1,10 +1,10 @@
-import { listConnections } from '../api/connections.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listNodes } from '../api/nodes.js';
-import type { Overview } from '../api/overview.js';
-import { asRecord } from '../api/shapes.js';
-import { systemClock } from '../async/clock.js';
-import { asUnknown } from '../errors.js';
+import { listConnections } from '../api/connections.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listNodes } from '../api/nodes.ts';
+import type { Overview } from '../api/overview.ts';
+import { asRecord } from '../api/shapes.ts';
+import { systemClock } from '../async/clock.ts';
+import { asUnknown } from '../errors.ts';
 
 /** In ms. The statistics list a new connection within about 5 s. */
 const [pause, patience] = [1000, 12_000];

@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Message as AmqplibMessage, Channel, ChannelModel, ConfirmChannel } from 'amqplib';
-import { AccessRefused } from '../api/errors.js';
-import { onAbort } from '../async/on-abort.js';
+import { AccessRefused } from '../api/errors.ts';
+import { onAbort } from '../async/on-abort.ts';
 import {
   CheckFailed,
   CliError,
@@ -12,12 +12,12 @@ import {
   NotFound,
   NotPermitted,
   Unavailable,
-} from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
-import { type Message, maxHeaderBytes } from './message.js';
-import { publishOptions } from './publish-options.js';
-import { readProperties } from './read-properties.js';
-import { Relay } from './relay.js';
+} from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { type Message, maxHeaderBytes } from './message.ts';
+import { publishOptions } from './publish-options.ts';
+import { readProperties } from './read-properties.ts';
+import { Relay } from './relay.ts';
 
 export interface SessionOptions {
   readonly vhost: string;

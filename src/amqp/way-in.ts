@@ -1,10 +1,10 @@
-import { AccessRefused } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { publish } from '../api/messages.js';
-import { whoAmI } from '../api/users.js';
-import { asUnknown } from '../errors.js';
-import { permits, visiblePermissions } from '../queues/rules/entrance.js';
-import type { Message } from './message.js';
+import { AccessRefused } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { publish } from '../api/messages.ts';
+import { whoAmI } from '../api/users.ts';
+import { asUnknown } from '../errors.ts';
+import { permits, visiblePermissions } from '../queues/rules/entrance.ts';
+import type { Message } from './message.ts';
 
 /**
  * Chooses the exchange through which a message enters a queue. One that came through the default exchange goes that way

@@ -1,4 +1,4 @@
-import { CliError, Interrupted } from '../errors.js';
+import { CliError, Interrupted } from '../errors.ts';
 
 /** Adds to an error how far the work has come: `progress` for people, and `details` for JSON. */
 export function withProgress(

@@ -1,6 +1,6 @@
 import type { Duplex } from 'node:stream';
-import { ConfigError } from '../errors.js';
-import { hideLogin } from '../text/hide-secrets.js';
+import { ConfigError } from '../errors.ts';
+import { hideLogin } from '../text/hide-secrets.ts';
 
 /** Connection settings for a node or a token server. */
 export interface HttpConnectionSettings {

@@ -1,4 +1,4 @@
-import type { ApiSettings } from './api-settings.js';
+import type { ApiSettings } from './api-settings.ts';
 
 /** Provides the Authorization header: user and password, or a bearer token, fetched on first use. */
 export class Authorization {

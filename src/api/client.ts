@@ -1,8 +1,8 @@
-import { stopwatch } from '../async/clock.js';
-import { CliError, ConfigError, Interrupted } from '../errors.js';
-import { type ApiSettings, type Endpoint, hostAndPort, parseEndpoint } from './api-settings.js';
-import { Authorization, basicAuthHeader } from './authorization.js';
-import { ApiUnavailable, LoginRefused, ProxyFailed } from './errors.js';
+import { stopwatch } from '../async/clock.ts';
+import { CliError, ConfigError, Interrupted } from '../errors.ts';
+import { type ApiSettings, type Endpoint, hostAndPort, parseEndpoint } from './api-settings.ts';
+import { Authorization, basicAuthHeader } from './authorization.ts';
+import { ApiUnavailable, LoginRefused, ProxyFailed } from './errors.ts';
 import {
   checkPath,
   decompressBody,
@@ -14,21 +14,21 @@ import {
   readText,
   startDeadline,
   toConnectTimeout,
-} from './http-message.js';
-import { parseJson, printJson } from './json.js';
-import { type JsonBodyErrors, streamJsonArray, streamJsonObject } from './json-stream.js';
-import type { ManagementApi, Method, Path, RequestOptions } from './management-api.js';
-import { parseProxy, proxyAnswerError, withProxyOrigin } from './proxy.js';
-import { SlashCheckedApi } from './slash-check.js';
-import { explainRefusal, isProxyPage } from './status-errors.js';
-import type { Transport } from './transport.js';
+} from './http-message.ts';
+import { parseJson, printJson } from './json.ts';
+import { type JsonBodyErrors, streamJsonArray, streamJsonObject } from './json-stream.ts';
+import type { ManagementApi, Method, Path, RequestOptions } from './management-api.ts';
+import { parseProxy, proxyAnswerError, withProxyOrigin } from './proxy.ts';
+import { SlashCheckedApi } from './slash-check.ts';
+import { explainRefusal, isProxyPage } from './status-errors.ts';
+import type { Transport } from './transport.ts';
 import {
   explainBodyError,
   explainRequestError,
   notJsonError,
   responseExcerpt,
   truncatedError,
-} from './transport-errors.js';
+} from './transport-errors.ts';
 
 /**
  * Creates a client for the Management HTTP API at `settings.url`. It connects on the first request; `close` aborts
@@ -180,7 +180,7 @@ class Client implements ManagementApi {
   }
 
   async #open(): Promise<Transport> {
-    const { Transport } = await import('./transport.js');
+    const { Transport } = await import('./transport.ts');
     return new Transport(this.#endpoint, this.#settings, () => {
       this.#connected = true;
       this.#resolveOpened();

@@ -1,9 +1,9 @@
-import { parseJson, printJson } from './json.js';
-import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.js';
-import type { Queue } from './queues.js';
-import { asRecord, expectList } from './shapes.js';
-import type { Binding } from './topology.js';
-import { findUnlisted, QueueUnlisted } from './unlisted-queues.js';
+import { parseJson, printJson } from './json.ts';
+import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.ts';
+import type { Queue } from './queues.ts';
+import { asRecord, expectList } from './shapes.ts';
+import type { Binding } from './topology.ts';
+import { findUnlisted, QueueUnlisted } from './unlisted-queues.ts';
 
 /**
  * Adds the queues and their bindings to an export that has none. With `management.enable_queue_totals` and without

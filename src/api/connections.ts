@@ -1,8 +1,8 @@
-import { collectItems, type Items, mapBatches } from '../async/items.js';
-import { NotOverHttp } from '../errors.js';
-import { type ManagementApi, path } from './management-api.js';
-import { isFound } from './refusals.js';
-import { columnList, expectList, streamItems } from './shapes.js';
+import { collectItems, type Items, mapBatches } from '../async/items.ts';
+import { NotOverHttp } from '../errors.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { isFound } from './refusals.ts';
+import { columnList, expectList, streamItems } from './shapes.ts';
 
 /** A client connection of any protocol. Without statistics, the server reports only name, user, virtual host and node. */
 export interface Connection {

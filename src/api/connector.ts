@@ -1,15 +1,15 @@
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { Client, errors } from 'undici';
-import { onAbort } from '../async/on-abort.js';
-import { CliError } from '../errors.js';
-import { localFailure } from '../system/local-failure.js';
-import { usesContainers } from '../text/advice.js';
-import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
-import { ApiUnavailable } from './errors.js';
-import { type HttpProxy, parseProxy, proxyRefusedError, proxyUnreachableError } from './proxy.js';
-import type { TlsUpgrade } from './tls.js';
-import { explainConnectError, notHttpError } from './transport-errors.js';
+import { onAbort } from '../async/on-abort.ts';
+import { CliError } from '../errors.ts';
+import { localFailure } from '../system/local-failure.ts';
+import { usesContainers } from '../text/advice.ts';
+import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.ts';
+import { ApiUnavailable } from './errors.ts';
+import { type HttpProxy, parseProxy, proxyRefusedError, proxyUnreachableError } from './proxy.ts';
+import type { TlsUpgrade } from './tls.ts';
+import { explainConnectError, notHttpError } from './transport-errors.ts';
 
 /**
  * Returns the function that opens undici's connections: TCP, proxy or tunnel, then TLS for an https URL. That function
@@ -135,7 +135,7 @@ async function connectTcp(endpoint: Endpoint, signal: AbortSignal): Promise<Dupl
 }
 
 async function loadTlsUpgrade(endpoint: Endpoint, settings: HttpConnectionSettings): Promise<TlsUpgrade> {
-  const { prepareTls } = await import('./tls.js');
+  const { prepareTls } = await import('./tls.ts');
   return prepareTls(endpoint, settings);
 }
 

@@ -1,6 +1,6 @@
-import { parseJson, printJson } from './json.js';
-import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.js';
-import { asRecord } from './shapes.js';
+import { parseJson, printJson } from './json.ts';
+import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.ts';
+import { asRecord } from './shapes.ts';
 
 type WaitOptions = Pick<RequestOptions, 'signal' | 'deadline'>;
 

@@ -1,6 +1,6 @@
-import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { commandToType, lines, usernameOrigin } from '../text/advice.js';
-import { andMore, joinFirst } from '../text/first-few.js';
+import { CheckFailed, type ErrorFacts, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { commandToType, lines, usernameOrigin } from '../text/advice.ts';
+import { andMore, joinFirst } from '../text/first-few.ts';
 
 /**
  * Why an API is unavailable:

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NotFound, Unavailable } from '../errors.js';
-import { isConnectionLost } from './errors.js';
-import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.js';
-import { expectList } from './shapes.js';
+import { NotFound, Unavailable } from '../errors.ts';
+import { isConnectionLost } from './errors.ts';
+import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.ts';
+import { expectList } from './shapes.ts';
 
 type WaitOptions = Pick<RequestOptions, 'signal' | 'deadline'>;
 

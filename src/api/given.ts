@@ -1,6 +1,6 @@
 // What a write must repeat of an object that was read. A default in place of a missing field would change the object.
 
-import { NotOverHttp } from '../errors.js';
+import { NotOverHttp } from '../errors.ts';
 
 const carriedFields = {
   user: ['name', 'tags'],

@@ -1,8 +1,8 @@
-import { CheckFailed, DataError, NotFound } from '../errors.js';
-import { ApiRefused, ApiUnavailable } from './errors.js';
-import { type ManagementApi, type Path, path } from './management-api.js';
-import { getListeners, listenerPlace } from './overview.js';
-import { asRecord, expectObject } from './shapes.js';
+import { CheckFailed, DataError, NotFound } from '../errors.ts';
+import { ApiRefused, ApiUnavailable } from './errors.ts';
+import { type ManagementApi, type Path, path } from './management-api.ts';
+import { getListeners, listenerPlace } from './overview.ts';
+import { asRecord, expectObject } from './shapes.ts';
 
 /** A resource alarm as the server reports it. Both fields should be names but are not validated. */
 export interface RaisedAlarm {

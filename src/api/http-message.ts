@@ -1,9 +1,9 @@
 import { pipeline, type Readable } from 'node:stream';
 import { createBrotliDecompress, createGunzip, createInflate } from 'node:zlib';
-import { onAbort } from '../async/on-abort.js';
-import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
-import { NoConnectionInTime } from './errors.js';
-import type { Method, Path, RequestOptions } from './management-api.js';
+import { onAbort } from '../async/on-abort.ts';
+import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.ts';
+import { NoConnectionInTime } from './errors.ts';
+import type { Method, Path, RequestOptions } from './management-api.ts';
 
 export interface HttpRequest {
   readonly method: Method;

@@ -1,4 +1,4 @@
-import { parseJson } from './json.js';
+import { parseJson } from './json.ts';
 
 /** The caller's error factories for a malformed body. */
 export interface JsonBodyErrors {

@@ -1,4 +1,4 @@
-import { DataError } from '../errors.js';
+import { DataError } from '../errors.ts';
 
 /** A JSON value as parsed here: integers that a number cannot hold exactly are bigint. */
 export type Json =
@@ -16,9 +16,12 @@ export type Json =
  * so that format/erlang/term.ts can detect it without importing this folder.
  */
 export class JsonFloat extends Number {
+  readonly text: string;
+
   /** `text` is printed verbatim. */
-  constructor(readonly text: string) {
+  constructor(text: string) {
     super(text);
+    this.text = text;
   }
 }
 

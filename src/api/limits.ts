@@ -1,6 +1,6 @@
-import { allGiven } from './given.js';
-import { type ManagementApi, type Path, path } from './management-api.js';
-import { expectList } from './shapes.js';
+import { allGiven } from './given.ts';
+import { type ManagementApi, type Path, path } from './management-api.ts';
+import { expectList } from './shapes.ts';
 
 /** Limit values by name: `max-connections`, `max-channels`, `max-queues` … */
 export type LimitValues = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
-import { type ManagementApi, path } from './management-api.js';
-import { expectList } from './shapes.js';
+import { type ManagementApi, path } from './management-api.ts';
+import { expectList } from './shapes.ts';
 
 /** A shovel as one node reports it. The fields present depend on its state. */
 export interface Shovel {

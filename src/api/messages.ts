@@ -1,8 +1,8 @@
-import { DataError } from '../errors.js';
-import { ApiUnavailable } from './errors.js';
-import { type ManagementApi, path } from './management-api.js';
-import { explainUnencodableError, withPermissionHint } from './refusals.js';
-import { asRecord, expectList, expectObject } from './shapes.js';
+import { DataError } from '../errors.ts';
+import { ApiUnavailable } from './errors.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { explainUnencodableError, withPermissionHint } from './refusals.ts';
+import { asRecord, expectList, expectObject } from './shapes.ts';
 
 export type MessageProperties = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
-import { type ManagementApi, path } from './management-api.js';
-import { columnList, expectList, expectObject } from './shapes.js';
+import { type ManagementApi, path } from './management-api.ts';
+import { columnList, expectList, expectObject } from './shapes.ts';
 
 /**
  * A member of the cluster. Every field after `being_drained` comes from the statistics. It is absent, which means

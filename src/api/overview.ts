@@ -1,5 +1,5 @@
-import { type ManagementApi, path } from './management-api.js';
-import { asRecord, columnList, expectObject } from './shapes.js';
+import { type ManagementApi, path } from './management-api.ts';
+import { asRecord, columnList, expectObject } from './shapes.ts';
 
 /** A node's summary of itself and its cluster. Any management user may read it. */
 export interface Overview {

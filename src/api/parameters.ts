@@ -1,7 +1,7 @@
-import { NotFound } from '../errors.js';
-import { type ManagementApi, path } from './management-api.js';
-import { isFound } from './refusals.js';
-import { asRecord, expectList } from './shapes.js';
+import { NotFound } from '../errors.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { isFound } from './refusals.ts';
+import { asRecord, expectList } from './shapes.ts';
 
 /** A runtime parameter of a virtual host. */
 export interface Parameter {

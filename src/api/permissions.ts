@@ -1,9 +1,9 @@
-import { DataError, NotFound } from '../errors.js';
-import { type ManagementApi, path } from './management-api.js';
-import { isFound, mapNotFound, noSuchUser, noSuchVhost } from './refusals.js';
-import { expectList } from './shapes.js';
-import { getUser } from './users.js';
-import { getVhost } from './vhosts.js';
+import { DataError, NotFound } from '../errors.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { isFound, mapNotFound, noSuchUser, noSuchVhost } from './refusals.ts';
+import { expectList } from './shapes.ts';
+import { getUser } from './users.ts';
+import { getVhost } from './vhosts.ts';
 
 /** A user's permissions in a virtual host: regular expressions for queue and exchange names. */
 export interface Permission {

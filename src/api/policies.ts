@@ -1,11 +1,11 @@
-import { CheckFailed, NotFound } from '../errors.js';
-import { ApiRefused, ApiUnavailable } from './errors.js';
-import type { Given } from './given.js';
-import { type JsonCommandArgument, parseObjectArgument } from './json.js';
-import { type ManagementApi, path } from './management-api.js';
-import { isFound } from './refusals.js';
-import { expectList, expectObject } from './shapes.js';
-import { getVhost } from './vhosts.js';
+import { CheckFailed, NotFound } from '../errors.ts';
+import { ApiRefused, ApiUnavailable } from './errors.ts';
+import type { Given } from './given.ts';
+import { type JsonCommandArgument, parseObjectArgument } from './json.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { isFound } from './refusals.ts';
+import { expectList, expectObject } from './shapes.ts';
+import { getVhost } from './vhosts.ts';
 
 /** User policies, or the operator policies that limit them. */
 export type PolicyKind = 'policies' | 'operator-policies';

@@ -1,8 +1,8 @@
-import { ConfigError } from '../errors.js';
-import { hideLogin } from '../text/hide-secrets.js';
-import { type Endpoint, endpointFromUrl, hostAndPort } from './api-settings.js';
-import { basicAuthHeader } from './authorization.js';
-import { ProxyFailed } from './errors.js';
+import { ConfigError } from '../errors.ts';
+import { hideLogin } from '../text/hide-secrets.ts';
+import { type Endpoint, endpointFromUrl, hostAndPort } from './api-settings.ts';
+import { basicAuthHeader } from './authorization.ts';
+import { ProxyFailed } from './errors.ts';
 
 /** An HTTP forward proxy. */
 export interface HttpProxy {

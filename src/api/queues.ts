@@ -1,9 +1,9 @@
-import { collectItems, type Items } from '../async/items.js';
-import { DataError, TimedOut } from '../errors.js';
-import { type ManagementApi, path, type RequestOptions } from './management-api.js';
-import { checkDeletableName } from './refusals.js';
-import { columnList, expectList, expectObject, streamItems } from './shapes.js';
-import { findUnlisted, hasQueueTotals, QueueUnlisted } from './unlisted-queues.js';
+import { collectItems, type Items } from '../async/items.ts';
+import { DataError, TimedOut } from '../errors.ts';
+import { type ManagementApi, path, type RequestOptions } from './management-api.ts';
+import { checkDeletableName } from './refusals.ts';
+import { columnList, expectList, expectObject, streamItems } from './shapes.ts';
+import { findUnlisted, hasQueueTotals, QueueUnlisted } from './unlisted-queues.ts';
 
 /** A queue. The fields present depend on the requested columns, the version, and whether statistics are available yet. */
 export interface Queue {

@@ -1,9 +1,9 @@
-import { type Items, prefetchFirstBatch } from '../async/items.js';
-import { DataError, NoSuchUser, NotFound } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { AccessRefused, ApiRefused, ApiUnavailable, ownPermissionsHint } from './errors.js';
-import type { ManagementApi } from './management-api.js';
-import { whoAmI } from './users.js';
+import { type Items, prefetchFirstBatch } from '../async/items.ts';
+import { DataError, NoSuchUser, NotFound } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { AccessRefused, ApiRefused, ApiUnavailable, ownPermissionsHint } from './errors.ts';
+import type { ManagementApi } from './management-api.ts';
+import { whoAmI } from './users.ts';
 
 /** Returns false if the request throws NotFound. Rethrows other errors. */
 export async function isFound(request: Promise<unknown>): Promise<boolean> {

@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
-import { asUnknown, CliError, Unavailable } from '../errors.js';
-import type { ApiSettings, Endpoint } from './api-settings.js';
-import { openSocket, waitUntilConnected } from './connector.js';
+import { asUnknown, CliError, Unavailable } from '../errors.ts';
+import type { ApiSettings, Endpoint } from './api-settings.ts';
+import { openSocket, waitUntilConnected } from './connector.ts';
 
 export interface ServedCertificate {
   /** The common name, or else the alternative names or the serial number. */

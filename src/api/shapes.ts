@@ -1,6 +1,6 @@
-import { mapBatches } from '../async/items.js';
-import { ApiUnavailable } from './errors.js';
-import type { ManagementApi, Path, RequestOptions } from './management-api.js';
+import { mapBatches } from '../async/items.ts';
+import { ApiUnavailable } from './errors.ts';
+import type { ManagementApi, Path, RequestOptions } from './management-api.ts';
 
 /**
  * Returns the response as a list of objects, or throws ApiUnavailable if it is not a list. Checks only the outer shape:

@@ -1,7 +1,7 @@
-import { CheckFailed, ConfigError, DataError, NotPermitted } from '../errors.js';
-import { ApiUnavailable, LoginRefused } from './errors.js';
-import { type ManagementApi, type Method, type Path, path, type RequestOptions } from './management-api.js';
-import { asRecord } from './shapes.js';
+import { CheckFailed, ConfigError, DataError, NotPermitted } from '../errors.ts';
+import { ApiUnavailable, LoginRefused } from './errors.ts';
+import { type ManagementApi, type Method, type Path, path, type RequestOptions } from './management-api.ts';
+import { asRecord } from './shapes.ts';
 
 /**
  * Guards against a reverse proxy that turns `%2F` into a slash, so that `vhosts/%2Fshop` reaches the virtual host

@@ -1,6 +1,6 @@
-import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.js';
-import { commandOnMachine, connectHelp, leftoverSecretHint, lines, usesContainers } from '../text/advice.js';
-import { hideSecrets } from '../text/hide-secrets.js';
+import { DataError, NotFound, NotOverHttp, NotPermitted, UnexplainedRefusal } from '../errors.ts';
+import { commandOnMachine, connectHelp, leftoverSecretHint, lines, usesContainers } from '../text/advice.ts';
+import { hideSecrets } from '../text/hide-secrets.ts';
 import {
   AccessRefused,
   ApiRefused,
@@ -10,11 +10,11 @@ import {
   LoopbackOnly,
   TagNeeded,
   type UnavailableReason,
-} from './errors.js';
-import { parseJson, printJson } from './json.js';
-import { vhostOfPath } from './management-api.js';
-import { proxyAuthError } from './proxy.js';
-import { responseExcerpt } from './transport-errors.js';
+} from './errors.ts';
+import { parseJson, printJson } from './json.ts';
+import { vhostOfPath } from './management-api.ts';
+import { proxyAuthError } from './proxy.ts';
+import { responseExcerpt } from './transport-errors.ts';
 
 /** Details of a refused request, for the error message. */
 export interface RefusedRequest {

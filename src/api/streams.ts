@@ -1,6 +1,6 @@
-import { DataError, NotFound } from '../errors.js';
-import { type ManagementApi, type Path, path } from './management-api.js';
-import { expectList, expectObject } from './shapes.js';
+import { DataError, NotFound } from '../errors.ts';
+import { type ManagementApi, type Path, path } from './management-api.ts';
+import { expectList, expectObject } from './shapes.ts';
 
 /** A stream consumer or publisher; their counter fields differ. Up to 5 s old. */
 export interface StreamClient {

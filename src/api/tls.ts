@@ -9,12 +9,12 @@ import {
   type PeerCertificate,
   type SecureContext,
 } from 'node:tls';
-import { ConfigError } from '../errors.js';
-import { throwIfLocal } from '../system/local-failure.js';
-import { decodeAsciiFormat } from '../text/text-lines.js';
-import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
-import { waitUntilConnected } from './connector.js';
-import { trustedCas } from './trusted-cas.js';
+import { ConfigError } from '../errors.ts';
+import { throwIfLocal } from '../system/local-failure.ts';
+import { decodeAsciiFormat } from '../text/text-lines.ts';
+import type { Endpoint, HttpConnectionSettings } from './api-settings.ts';
+import { waitUntilConnected } from './connector.ts';
+import { trustedCas } from './trusted-cas.ts';
 
 /** On failure, closes the connection and rejects with the node:tls error, with the server's certificate as `certificate`. */
 export type TlsUpgrade = (connection: Duplex, signal: AbortSignal) => Promise<Duplex>;

@@ -1,9 +1,9 @@
-import { collectItems, type Items } from '../async/items.js';
-import { AlreadyExists } from '../errors.js';
-import { given } from './given.js';
-import { printJson } from './json.js';
-import { type ManagementApi, type Path, path } from './management-api.js';
-import type { Queue } from './queues.js';
+import { collectItems, type Items } from '../async/items.ts';
+import { AlreadyExists } from '../errors.ts';
+import { given } from './given.ts';
+import { printJson } from './json.ts';
+import { type ManagementApi, type Path, path } from './management-api.ts';
+import type { Queue } from './queues.ts';
 import {
   checkDeletableName,
   explainUnencodableError,
@@ -13,8 +13,8 @@ import {
   type RequiredPermission,
   unencodableHint,
   withPermissionHint,
-} from './refusals.js';
-import { columnList, expectList, streamItems } from './shapes.js';
+} from './refusals.ts';
+import { columnList, expectList, streamItems } from './shapes.ts';
 
 export type DeclareArguments = Readonly<Record<string, unknown>>;
 

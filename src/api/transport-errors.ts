@@ -1,8 +1,8 @@
-import { CliError } from '../errors.js';
-import { localFailure } from '../system/local-failure.js';
-import { commandOnMachine, usesContainers } from '../text/advice.js';
-import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.js';
-import { ApiUnavailable, type UnavailableReason } from './errors.js';
+import { CliError } from '../errors.ts';
+import { localFailure } from '../system/local-failure.ts';
+import { commandOnMachine, usesContainers } from '../text/advice.ts';
+import { type Endpoint, type HttpConnectionSettings, hostAndPort } from './api-settings.ts';
+import { ApiUnavailable, type UnavailableReason } from './errors.ts';
 
 /** Explains a request that connected but got no response. It may still have taken effect. */
 export function explainRequestError(error: unknown, endpoint: Endpoint, settings: HttpConnectionSettings): Error {

@@ -2,12 +2,12 @@ import type { Socket } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { type buildConnector, type Dispatcher, Pool } from 'undici';
-import { onAbort } from '../async/on-abort.js';
-import type { Endpoint, HttpConnectionSettings } from './api-settings.js';
-import { createConnector } from './connector.js';
-import type { HttpRequest, HttpResponse } from './http-message.js';
-import { bulkRequests } from './management-api.js';
-import { type HttpProxy, parseProxy } from './proxy.js';
+import { onAbort } from '../async/on-abort.ts';
+import type { Endpoint, HttpConnectionSettings } from './api-settings.ts';
+import { createConnector } from './connector.ts';
+import type { HttpRequest, HttpResponse } from './http-message.ts';
+import { bulkRequests } from './management-api.ts';
+import { type HttpProxy, parseProxy } from './proxy.ts';
 
 /** Enough for a command's parallel requests, few enough for a busy node. */
 export const maxConnections = 8;

@@ -1,8 +1,8 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { getCACertificates } from 'node:tls';
-import { throwIfLocal } from '../system/local-failure.js';
-import { isWindows } from '../system/platform.js';
+import { throwIfLocal } from '../system/local-failure.ts';
+import { isWindows } from '../system/platform.ts';
 
 /** The bundles of Debian and Alpine, Red Hat, Fedora, SUSE, and of macOS and the BSDs. */
 const systemBundles = [

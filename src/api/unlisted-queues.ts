@@ -1,8 +1,8 @@
-import { collectItems, mapBatches } from '../async/items.js';
-import { Unavailable } from '../errors.js';
-import type { ManagementApi } from './management-api.js';
-import { getOverview } from './overview.js';
-import { bindingItems } from './topology.js';
+import { collectItems, mapBatches } from '../async/items.ts';
+import { Unavailable } from '../errors.ts';
+import type { ManagementApi } from './management-api.ts';
+import { getOverview } from './overview.ts';
+import { bindingItems } from './topology.ts';
 
 interface Named {
   readonly vhost?: string;

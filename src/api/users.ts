@@ -1,8 +1,8 @@
-import { DataError, NotFound, NotOverHttp } from '../errors.js';
-import { readExportedList } from './definitions.js';
-import { type Given, given } from './given.js';
-import { type ManagementApi, path } from './management-api.js';
-import { expectList, expectObject } from './shapes.js';
+import { DataError, NotFound, NotOverHttp } from '../errors.ts';
+import { readExportedList } from './definitions.ts';
+import { type Given, given } from './given.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { expectList, expectObject } from './shapes.ts';
 
 export interface User {
   readonly name?: string;

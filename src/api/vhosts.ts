@@ -1,9 +1,9 @@
-import { DataError, NotFound, NotPermitted, Unavailable } from '../errors.js';
-import { AccessRefused, ApiUnavailable, isConnectionLost, LoginRefused } from './errors.js';
-import { given } from './given.js';
-import { type ManagementApi, path } from './management-api.js';
-import { isFound, mapNotFound, noSuchVhost } from './refusals.js';
-import { columnList, expectList, expectObject } from './shapes.js';
+import { DataError, NotFound, NotPermitted, Unavailable } from '../errors.ts';
+import { AccessRefused, ApiUnavailable, isConnectionLost, LoginRefused } from './errors.ts';
+import { given } from './given.ts';
+import { type ManagementApi, path } from './management-api.ts';
+import { isFound, mapNotFound, noSuchVhost } from './refusals.ts';
+import { columnList, expectList, expectObject } from './shapes.ts';
 
 export interface Vhost {
   readonly name?: string;

@@ -1,10 +1,10 @@
-import { stopwatch } from '../async/clock.js';
-import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { endpointFromUrl, type HttpConnectionSettings } from './api-settings.js';
-import { NoTokenNow } from './errors.js';
-import { decompressBody, readText, startDeadline } from './http-message.js';
-import { parseJson } from './json.js';
-import { explainBodyError, explainRequestError } from './transport-errors.js';
+import { stopwatch } from '../async/clock.ts';
+import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { endpointFromUrl, type HttpConnectionSettings } from './api-settings.ts';
+import { NoTokenNow } from './errors.ts';
+import { decompressBody, readText, startDeadline } from './http-message.ts';
+import { parseJson } from './json.ts';
+import { explainBodyError, explainRequestError } from './transport-errors.ts';
 
 /** A request to a server other than a broker: a form to POST or a document to GET. */
 export interface WebRequest extends HttpConnectionSettings {
@@ -49,7 +49,7 @@ export async function sendWebRequest(request: WebRequest): Promise<WebResponse> 
 
 async function send(request: WebRequest, method: 'GET' | 'POST', label: string): Promise<WebResponse> {
   const endpoint = endpointFromUrl(new URL(request.url));
-  const { Transport } = await import('./transport.js');
+  const { Transport } = await import('./transport.ts');
   const transport = new Transport(endpoint, request);
   const limit = startDeadline(30_000, request.signal, label);
   try {

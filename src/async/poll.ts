@@ -1,4 +1,4 @@
-import { stopwatch, systemClock } from './clock.js';
+import { stopwatch, systemClock } from './clock.ts';
 
 /**
  * Repeats `isDone` until it is true, and returns false after `limitMs`, even during an attempt. That attempt's signal

@@ -1,12 +1,12 @@
-import { stopwatch } from '../async/clock.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { refuseMistakenWildcard } from '../cli/flags/name-pattern.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import { NotFound, UsageError } from '../errors.js';
-import type { Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import { andMore } from '../text/first-few.js';
+import { stopwatch } from '../async/clock.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { refuseMistakenWildcard } from '../cli/flags/name-pattern.ts';
+import { withPartialProgress } from '../cluster/explain-errors.ts';
+import { NotFound, UsageError } from '../errors.ts';
+import type { Term } from '../format/erlang/term.ts';
+import type { Result } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import { andMore } from '../text/first-few.ts';
 
 /** An object that a pattern has selected. */
 export interface Match {

@@ -1,12 +1,12 @@
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { isRunningViaTool, sortedMembersViaTool } from '../cluster/discovery.js';
-import { readMemberView } from '../cluster/member-states.js';
-import { hostOf, matchingNode } from '../config/addresses.js';
-import { asUnknown, CliError, Interrupted, Unavailable } from '../errors.js';
-import { shownName } from '../format/visible.js';
-import { readForgetLosses } from '../queues/forget-losses.js';
-import { type Loss, queueObject } from '../queues/loss.js';
-import { commandToType, lines } from '../text/advice.js';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { isRunningViaTool, sortedMembersViaTool } from '../cluster/discovery.ts';
+import { readMemberView } from '../cluster/member-states.ts';
+import { hostOf, matchingNode } from '../config/addresses.ts';
+import { asUnknown, CliError, Interrupted, Unavailable } from '../errors.ts';
+import { shownName } from '../format/visible.ts';
+import { readForgetLosses } from '../queues/forget-losses.ts';
+import { type Loss, queueObject } from '../queues/loss.ts';
+import { commandToType, lines } from '../text/advice.ts';
 
 /** `node` is asked to forget `member`, which is spelt as the user typed it. */
 export interface Forgetting {

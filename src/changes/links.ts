@@ -1,13 +1,13 @@
-import { type JsonCommandArgument, parseJson } from '../api/json.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { getParameter, putParameter } from '../api/parameters.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { asRecord } from '../api/shapes.js';
-import { sameArguments } from '../api/topology.js';
-import { AlreadyExists, CheckFailed, DataError, NotFound } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { hideInBrokerOutput, hideInJson, isSecretKey } from '../text/hide-secrets.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type JsonCommandArgument, parseJson } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getParameter, putParameter } from '../api/parameters.ts';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { asRecord } from '../api/shapes.ts';
+import { sameArguments } from '../api/topology.ts';
+import { AlreadyExists, CheckFailed, DataError, NotFound } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { hideInBrokerOutput, hideInJson, isSecretKey } from '../text/hide-secrets.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 const kinds = {
   shovel: { component: 'shovel', plugin: 'rabbitmq_shovel' },

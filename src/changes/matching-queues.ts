@@ -1,16 +1,16 @@
-import { deleteQueue, purgeQueue } from '../api/queues.js';
-import { mapNotFound, noSuchVhost, withPermissionHint } from '../api/refusals.js';
-import { whoAmI } from '../api/users.js';
-import type { Context } from '../cli/declaration/context.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { requireQueueGone } from '../cluster/explain-errors.js';
-import type { Settings } from '../config/settings.js';
-import { DataError, NotFound } from '../errors.js';
-import { counted } from '../format/prose.js';
-import type { Result } from '../format/result.js';
-import { type CountedQueue, type CountRequest, countMessages, messagesText } from '../queues/message-counts.js';
-import { replicasLeftBehind } from '../queues/missing-replicas.js';
-import { type ChangeContext, changeMatches, Kept, type Match, skipped } from './change-matches.js';
+import { deleteQueue, purgeQueue } from '../api/queues.ts';
+import { mapNotFound, noSuchVhost, withPermissionHint } from '../api/refusals.ts';
+import { whoAmI } from '../api/users.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { requireQueueGone } from '../cluster/explain-errors.ts';
+import type { Settings } from '../config/settings.ts';
+import { DataError, NotFound } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import type { Result } from '../format/result.ts';
+import { type CountedQueue, type CountRequest, countMessages, messagesText } from '../queues/message-counts.ts';
+import { replicasLeftBehind } from '../queues/missing-replicas.ts';
+import { type ChangeContext, changeMatches, Kept, type Match, skipped } from './change-matches.ts';
 
 interface CountContext {
   readonly cluster: Cluster;

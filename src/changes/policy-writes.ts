@@ -1,21 +1,21 @@
-import { listPolicies, type Policy, type PolicyKind, parsePolicy } from '../api/policies.js';
-import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
-import { systemClock } from '../async/clock.js';
-import type { Context } from '../cli/declaration/context.js';
-import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
-import type { NodeVersion } from '../cluster/cluster.js';
-import { isServerError } from '../cluster/fallback.js';
-import { operatorPolicyOf } from '../definitions/document.js';
-import { factsFromNode, factsOverHttp, factsQuestion, type PolicyFacts } from '../definitions/policy-facts.js';
-import { judgeByFacts, type PolicyWrite } from '../definitions/policy-losses.js';
-import { restartedLinks } from '../definitions/restarted-links.js';
-import { asUnknown, CliError, DataError, TimedOut } from '../errors.js';
-import { type Loss, queueObject } from '../queues/loss.js';
-import { withoutMirroring, withQuorumQueueHint } from '../queues/mirroring.js';
-import { patternMatches } from '../queues/policies.js';
-import { lines } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { nearestPolicyKey, policyKeys } from '../versions/refusals/accepted-keys.js';
+import { listPolicies, type Policy, type PolicyKind, parsePolicy } from '../api/policies.ts';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.ts';
+import { systemClock } from '../async/clock.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import type { NodeVersion } from '../cluster/cluster.ts';
+import { isServerError } from '../cluster/fallback.ts';
+import { operatorPolicyOf } from '../definitions/document.ts';
+import { factsFromNode, factsOverHttp, factsQuestion, type PolicyFacts } from '../definitions/policy-facts.ts';
+import { judgeByFacts, type PolicyWrite } from '../definitions/policy-losses.ts';
+import { restartedLinks } from '../definitions/restarted-links.ts';
+import { asUnknown, CliError, DataError, TimedOut } from '../errors.ts';
+import { type Loss, queueObject } from '../queues/loss.ts';
+import { withoutMirroring, withQuorumQueueHint } from '../queues/mirroring.ts';
+import { patternMatches } from '../queues/policies.ts';
+import { lines } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { nearestPolicyKey, policyKeys } from '../versions/refusals/accepted-keys.ts';
 
 /** Throws the server's refusal of a policy with the message and the exit code of rabbitmqctl. */
 export const explainRefusedPolicy = (vhost: string, version: () => Promise<NodeVersion>) => (error: unknown) =>
@@ -79,7 +79,7 @@ export async function lossesOfSetting(context: WriteContext & PolicyLine, kind: 
   const [{ name }, { vhost, 'allow-message-loss': isAllowed }] = [context.args, context.flags];
   const losses = await lossesOfWrite(context, { kind, vhost, name, policy }, httpError);
   if (losses.length > 0 && httpError === undefined && !isAllowed) {
-    const { requireAcceptedPolicy } = await import('../definitions/dry-run.js');
+    const { requireAcceptedPolicy } = await import('../definitions/dry-run.ts');
     const section = kind === 'policies' ? kind : 'operator_policies';
     await requireAcceptedPolicy(context.cluster.api, section, { ...policy, name, vhost });
   }

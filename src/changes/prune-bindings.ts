@@ -1,16 +1,16 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { unbind } from '../api/topology.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import type { DefinedObject, DefinedObjects } from '../definitions/defined-objects.js';
-import { objectText, removalJson } from '../definitions/differences.js';
-import { findStaleBindings, requireAllBindings } from '../definitions/stale-bindings.js';
-import { CheckFailed, UsageError } from '../errors.js';
-import type { Term } from '../format/erlang/term.js';
-import { counted } from '../format/prose.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import { andMore } from '../text/first-few.js';
-import { type ChangeContext, changeMatches, Kept } from './change-matches.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { unbind } from '../api/topology.ts';
+import { withPartialProgress } from '../cluster/explain-errors.ts';
+import type { DefinedObject, DefinedObjects } from '../definitions/defined-objects.ts';
+import { objectText, removalJson } from '../definitions/differences.ts';
+import { findStaleBindings, requireAllBindings } from '../definitions/stale-bindings.ts';
+import { CheckFailed, UsageError } from '../errors.ts';
+import type { Term } from '../format/erlang/term.ts';
+import { counted } from '../format/prose.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import { andMore } from '../text/first-few.ts';
+import { type ChangeContext, changeMatches, Kept } from './change-matches.ts';
 
 /** Removes the stale bindings after a verified import. Throws CheckFailed if one stays, and the errors of the API. */
 export async function pruneBindings(context: ChangeContext, api: ManagementApi, file: DefinedObjects): Promise<Result> {

@@ -2,14 +2,14 @@
 // goes through the stdin of `eval` to the function that the tool would call. Other values stay arguments, because `eval` can need
 // wider sudo rights.
 
-import { noSuchVhost } from '../api/refusals.js';
-import type { CommandClass } from '../cli/declaration/command.js';
-import type { Context } from '../cli/declaration/context.js';
-import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
-import { fallbackReason } from '../cli/fallback/node-tool.js';
-import { toolNotice } from '../cluster/tool-notice.js';
-import { DataError } from '../errors.js';
-import { withoutPasswords } from './links.js';
+import { noSuchVhost } from '../api/refusals.ts';
+import type { CommandClass } from '../cli/declaration/command.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import { fallbackReason } from '../cli/fallback/node-tool.ts';
+import { toolNotice } from '../cluster/tool-notice.ts';
+import { DataError } from '../errors.ts';
+import { withoutPasswords } from './links.ts';
 
 interface SecretParameter {
   /** Absent for a global parameter. */

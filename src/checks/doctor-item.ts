@@ -1,5 +1,5 @@
-import { CliError, Interrupted } from '../errors.js';
-import type { Finding } from './finding.js';
+import { CliError, Interrupted } from '../errors.ts';
+import type { Finding } from './finding.ts';
 
 /** The result of one check of a machine or connection, also if it passed. */
 export interface DoctorItem extends Finding<'ok' | 'warning' | 'failed' | 'skipped'> {

@@ -1,9 +1,9 @@
-import type { Queue } from '../api/queues.js';
-import type { Override } from '../cluster/stored-runs/run-options.js';
-import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.js';
-import type { CliError } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { joinFirst } from '../text/first-few.js';
+import type { Queue } from '../api/queues.ts';
+import type { Override } from '../cluster/stored-runs/run-options.ts';
+import { isWorse, type Threshold, type ThresholdName, thresholds } from '../config/health-thresholds.ts';
+import type { CliError } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { joinFirst } from '../text/first-few.ts';
 
 /** Why a member gives no answer of its own. `indirect`: this client cannot address it, as behind a load balancer. */
 export type Obstacle = 'booting' | 'down' | 'indirect' | 'silent';

@@ -1,5 +1,5 @@
-import { andMore } from '../text/first-few.js';
-import { isShortLived, type ListedQueue, queueName } from './finding.js';
+import { andMore } from '../text/first-few.ts';
+import { isShortLived, type ListedQueue, queueName } from './finding.ts';
 
 /**
  * Names the first queues and counts the rest: `orders in shop, delay.*.task in shop (44 queues) and 2 more`. Lasting

@@ -1,7 +1,7 @@
 // Import this file before @oclif/core, which calls os.homedir() while it loads. That call throws for a user
 // with neither HOME nor an entry in /etc/passwd, as in some containers. For an empty HOME, it returns an empty path.
 import os from 'node:os';
-import { accountHome } from '../system/account.js';
+import { accountHome } from '../system/account.ts';
 
 if (!process.env.HOME) {
   const home = systemHome() || accountHome();

@@ -1,20 +1,20 @@
 import { isatty } from 'node:tty';
 import type { Config } from '@oclif/core';
-import { foldFor } from '../format/prose.js';
-import { fileError } from '../system/file-error.js';
-import { skipCurrentDirectory } from '../system/platform.js';
-import { unescapedWords } from '../system/windows-words.js';
-import { isTopic, splitCommandLine } from './parsing/bridge.js';
+import { foldFor } from '../format/prose.ts';
+import { fileError } from '../system/file-error.ts';
+import { skipCurrentDirectory } from '../system/platform.ts';
+import { unescapedWords } from '../system/windows-words.ts';
+import { isTopic, splitCommandLine } from './parsing/bridge.ts';
 import {
   type CommandTable,
   commandsOfTool,
   createCommandTable,
   findCommand,
   toolNamed,
-} from './parsing/command-table.js';
-import { exitOnLocalFailure, reportFailure } from './printing/failure.js';
-import { type CliProcess, overrideProcess } from './process/process.js';
-import { invokedTool, programPath, typedWords } from './process/program.js';
+} from './parsing/command-table.ts';
+import { exitOnLocalFailure, reportFailure } from './printing/failure.ts';
+import { type CliProcess, overrideProcess } from './process/process.ts';
+import { invokedTool, programPath, typedWords } from './process/program.ts';
 
 /** Runs a command line and resolves to its exit code. Loads only the command that the line names. */
 export async function main(words: readonly string[], config: Config, proc: CliProcess): Promise<number> {
@@ -26,7 +26,7 @@ export async function main(words: readonly string[], config: Config, proc: CliPr
 
 async function dispatch(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
   if (words[0] === '__complete') {
-    const { runCompletion } = await import('./completion/run-completion.js');
+    const { runCompletion } = await import('./completion/run-completion.ts');
     return runCompletion(words.slice(1), table, proc);
   }
   // The same rewrite as in rabbitmqctl.ex.
@@ -38,9 +38,9 @@ async function dispatch(words: readonly string[], table: CommandTable, proc: Cli
   if (!table.names.includes(name)) {
     if (argv.some(isHelpFlag) && (isTopic(name, table) || toolNamed(name, table))) return showHelp(words, table, proc);
     const [{ mayBePluginCommand, unknownCommand }, { unknownOption }, { buildOnNodeArgv }] = await Promise.all([
-      import('./parsing/unknown-command.js'),
-      import('./parsing/unknown-option.js'),
-      import('./parsing/unknown-command.js'),
+      import('./parsing/unknown-command.ts'),
+      import('./parsing/unknown-option.ts'),
+      import('./parsing/unknown-command.ts'),
     ]);
     const option = unknownOption(words, before, table);
     if (option !== undefined) return reportFailure(option, undefined, proc, argv);
@@ -76,7 +76,7 @@ async function paged(
 ): Promise<number> {
   const onTerminal = proc.stdinIsTerminal && proc.stdout.isTTY && proc.stderr.isTTY;
   if (!onTerminal || argv.some(isNoPagerFlag)) return work(proc);
-  return (await import('./process/pager.js')).withPager(proc, work);
+  return (await import('./process/pager.ts')).withPager(proc, work);
 }
 
 const isNoPagerFlag = (word: string): boolean => /^--(no[-_]pager|pager=false)$/.test(word);
@@ -93,10 +93,10 @@ async function runWithoutCommand(argv: readonly string[], table: CommandTable, p
     return 0;
   }
   if (argv.some(isHelpFlag)) return showHelp(argv, table, proc);
-  const { unknownGlobalOption } = await import('./parsing/unknown-option.js');
+  const { unknownGlobalOption } = await import('./parsing/unknown-option.ts');
   const mistyped = unknownGlobalOption(argv);
   if (mistyped !== undefined) return reportFailure(mistyped, undefined, proc, argv);
-  const { RabbitHelp } = await import('./help/help.js');
+  const { RabbitHelp } = await import('./help/help.ts');
   proc.stderr.write(new RabbitHelp(table.config, proc.stderr).firstScreen(table));
   return 64;
 }
@@ -105,12 +105,12 @@ const isHelpFlag = (word: string): boolean => ['--help', '-h', '-?'].includes(wo
 
 async function showHelp(words: readonly string[], table: CommandTable, proc: CliProcess): Promise<number> {
   const { name: typed, argv } = findCommand(words, table);
-  const name = (await import('./declaration/topics.js')).connectWords.includes(typed ?? '') ? 'connect' : typed;
+  const name = (await import('./declaration/topics.ts')).connectWords.includes(typed ?? '') ? 'connect' : typed;
   if (name !== undefined && table.names.includes(name))
     return runCommand(name, ['--help', ...argv.filter((word) => word === '--all' || isNoPagerFlag(word))], table, proc);
   const text = await helpText(name, argv, table, proc);
   if (text === undefined) {
-    const { unknownHelpTopic } = await import('./parsing/unknown-command.js');
+    const { unknownHelpTopic } = await import('./parsing/unknown-command.ts');
     return reportFailure(unknownHelpTopic(typed ?? '', argv, table), undefined, proc, argv);
   }
   return paged(argv, proc, async ({ stdout }) => {
@@ -126,7 +126,7 @@ async function helpText(
   table: CommandTable,
   proc: CliProcess,
 ): Promise<string | undefined> {
-  const { RabbitHelp } = await import('./help/help.js');
+  const { RabbitHelp } = await import('./help/help.ts');
   const pages = new RabbitHelp(table.config, proc.stdout);
   // --list-commands is rabbitmqctl's option.
   const wantsAll = argv.includes('--all') || argv.includes('--list-commands');
@@ -157,14 +157,14 @@ export async function start(config: Config): Promise<void> {
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
   if (error !== undefined && process.exitCode === 0) {
-    const { reportFailure } = await import('./printing/failure.js');
+    const { reportFailure } = await import('./printing/failure.ts');
     process.exitCode = await reportFailure(fileError(error, 'the output', 'write'), undefined, proc, words);
   }
   closeStdin();
   process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
   if (words[0] === '__complete') endCompletion();
   if (endsSoon() && interruption.signal.aborted)
-    setTimeout((await import('./process/watchdog.js')).dropAbandonedWork, 100).unref();
+    setTimeout((await import('./process/watchdog.ts')).dropAbandonedWork, 100).unref();
 }
 
 /** Keeps failed writes from crashing the process. The returned function resolves to the error of stdout, if it had one. */
@@ -209,7 +209,7 @@ function watchForSignals(after: number): () => void {
   let started: Promise<(() => void) | undefined> | undefined;
   const timer = setTimeout(() => {
     // A system that refuses a thread is no reason to fail the command.
-    started = import('./process/watchdog.js').then(({ startWatchdog }) => startWatchdog()).catch(() => undefined);
+    started = import('./process/watchdog.ts').then(({ startWatchdog }) => startWatchdog()).catch(() => undefined);
   }, after).unref();
   return () => {
     clearTimeout(timer);

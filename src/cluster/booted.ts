@@ -1,8 +1,8 @@
-import { healthCheckIfSupported } from '../api/health.js';
-import { path } from '../api/management-api.js';
-import { getListeners, type Listener } from '../api/overview.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { Node } from './cluster.js';
+import { healthCheckIfSupported } from '../api/health.ts';
+import { path } from '../api/management-api.ts';
+import { getListeners, type Listener } from '../api/overview.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { Node } from './cluster.ts';
 
 /**
  * Whether the node has ended its boot; undefined if only the node tool can tell. An HTTP answer does not prove it: a

@@ -1,18 +1,18 @@
-import type { ApiSettings } from '../api/api-settings.js';
-import type { ManagementApi } from '../api/management-api.js';
-import type { Overview } from '../api/overview.js';
-import { shortHost } from '../config/addresses.js';
-import { builtIn, type NodeSettings } from '../config/node-settings.js';
-import type { ProcessContext } from '../config/settings.js';
-import { Unavailable } from '../errors.js';
-import type { Host, Output } from '../ssh/host.js';
-import type { Node, NodeVersion, ToolCallOptions } from './cluster.js';
-import { listenersViaTool, nodeNameViaTool, versionViaTool } from './discovery.js';
-import { allowsFallback } from './fallback.js';
-import { apiSettingsOf, createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.js';
-import { PinnedApi } from './pinned-api.js';
-import { type Retry, reportingTo } from './retry.js';
-import { throughGate, type WriteGate } from './write-gate.js';
+import type { ApiSettings } from '../api/api-settings.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { Overview } from '../api/overview.ts';
+import { shortHost } from '../config/addresses.ts';
+import { builtIn, type NodeSettings } from '../config/node-settings.ts';
+import type { ProcessContext } from '../config/settings.ts';
+import { Unavailable } from '../errors.ts';
+import type { Host, Output } from '../ssh/host.ts';
+import type { Node, NodeVersion, ToolCallOptions } from './cluster.ts';
+import { listenersViaTool, nodeNameViaTool, versionViaTool } from './discovery.ts';
+import { allowsFallback } from './fallback.ts';
+import { apiSettingsOf, createApiFactory, createNodeHost, type SharedCredentials } from './node-clients.ts';
+import { PinnedApi } from './pinned-api.ts';
+import { type Retry, reportingTo } from './retry.ts';
+import { throughGate, type WriteGate } from './write-gate.ts';
 
 /** State shared by all nodes of an invocation. */
 export interface SharedNodeState extends SharedCredentials {
@@ -88,7 +88,7 @@ export class BrokerNode implements Node {
   }
 
   async tool(tool: string, words: readonly string[], options?: ToolCallOptions): Promise<Output> {
-    const { callTool } = await import('./tool-call.js');
+    const { callTool } = await import('./tool-call.ts');
     return callTool(this, tool, words, options);
   }
 

@@ -1,8 +1,8 @@
-import type { ApiSettings } from '../api/api-settings.js';
-import type { ManagementApi } from '../api/management-api.js';
-import type { ExecOptions, Host, Output } from '../ssh/host.js';
-import type { Retry } from './retry.js';
-import type { WriteGate } from './write-gate.js';
+import type { ApiSettings } from '../api/api-settings.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { ExecOptions, Host, Output } from '../ssh/host.ts';
+import type { Retry } from './retry.ts';
+import type { WriteGate } from './write-gate.ts';
 
 export interface NodeVersion {
   /** `3.10.8`. */

@@ -1,6 +1,6 @@
-import { visible } from '../format/visible.js';
-import { andMore, joinFirst } from '../text/first-few.js';
-import type { Login, Reach } from './first-contact.js';
+import { visible } from '../format/visible.ts';
+import { andMore, joinFirst } from '../text/first-few.ts';
+import type { Login, Reach } from './first-contact.ts';
 
 /** Says what works for each member, and which commands the rest would unlock. `doctor` is the command to advise. */
 export function reachReport(

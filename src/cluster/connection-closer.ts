@@ -1,13 +1,13 @@
-import { closeClientConnection, listClientConnections } from '../api/connections.js';
-import { ApiUnavailable } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listedVersion, listNodes } from '../api/nodes.js';
-import { hasStatisticsDisabled } from '../api/overview.js';
-import { type Clock, systemClock } from '../async/clock.js';
-import { CheckFailed, DataError, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { Cluster, Node } from './cluster.js';
+import { closeClientConnection, listClientConnections } from '../api/connections.ts';
+import { ApiUnavailable } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listedVersion, listNodes } from '../api/nodes.ts';
+import { hasStatisticsDisabled } from '../api/overview.ts';
+import { type Clock, systemClock } from '../async/clock.ts';
+import { CheckFailed, DataError, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { Cluster, Node } from './cluster.ts';
 
 export interface CloserOptions {
   /** The version of the node that answers. */

@@ -1,8 +1,8 @@
-import { Unavailable } from '../errors.js';
-import type { PassThroughResult } from '../format/result.js';
-import { readContainerLog, streamContainerLog, withoutColours } from '../machines/containers/container-log.js';
-import type { Container } from '../ssh/container.js';
-import type { Node } from './cluster.js';
+import { Unavailable } from '../errors.ts';
+import type { PassThroughResult } from '../format/result.ts';
+import { readContainerLog, streamContainerLog, withoutColours } from '../machines/containers/container-log.ts';
+import type { Container } from '../ssh/container.ts';
+import type { Node } from './cluster.ts';
 
 /** Returns the node's container, unless its node tool answers and names a log file. */
 export async function containerWithLog(node: Node): Promise<Container | undefined> {

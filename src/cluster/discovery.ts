@@ -1,10 +1,10 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listNodes } from '../api/nodes.js';
-import type { Listener } from '../api/overview.js';
-import { asRecord } from '../api/shapes.js';
-import type { Node, NodeVersion } from './cluster.js';
-import { allowsFallback } from './fallback.js';
-import { requireConnection, requireEpmd } from './tool-connection.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listNodes } from '../api/nodes.ts';
+import type { Listener } from '../api/overview.ts';
+import { asRecord } from '../api/shapes.ts';
+import type { Node, NodeVersion } from './cluster.ts';
+import { allowsFallback } from './fallback.ts';
+import { requireConnection, requireEpmd } from './tool-connection.ts';
 
 /**
  * Returns the sorted names of all members, running or not. Falls back to `fallback` if HTTP cannot answer. Propagates
@@ -78,19 +78,19 @@ export async function isRunningViaTool(node: Node, { needsEpmd = false } = {}): 
 
 /** Returns the default node name of the machine's node tools, whether or not the node is running. */
 export async function nodeNameViaTool({ host, sudo }: Omit<QueriedNode, 'name'>): Promise<string | undefined> {
-  const { callToolForJson } = await import('./tool-call.js');
+  const { callToolForJson } = await import('./tool-call.ts');
   return nonEmptyString(asRecord(await callToolForJson({ host, sudo }, 'rabbitmqctl', ['version'], toolOptions)).node);
 }
 
 /** Returns the JSON answer of a node tool. */
 export async function queryTool(node: QueriedNode, tool: string, ...command: readonly string[]): Promise<unknown> {
-  const { callToolForJson } = await import('./tool-call.js');
+  const { callToolForJson } = await import('./tool-call.ts');
   return callToolForJson(node, tool, command, toolOptions);
 }
 
 /** Returns the printed value of an Erlang expression, or undefined if the node tool fails. Throws like `Node.tool`. */
 export async function evalViaTool(node: QueriedNode, expression: string): Promise<string | undefined> {
-  const { callTool } = await import('./tool-call.js');
+  const { callTool } = await import('./tool-call.ts');
   const { code, stdout } = await callTool(node, 'rabbitmqctl', ['eval', expression], { ...toolOptions, quiet: true });
   return code === 0 ? stdout : undefined;
 }

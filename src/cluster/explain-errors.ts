@@ -1,6 +1,6 @@
-import { ApiRefused } from '../api/errors.js';
-import { getQueue } from '../api/queues.js';
-import { isFound, isMissingRoute } from '../api/refusals.js';
+import { ApiRefused } from '../api/errors.ts';
+import { getQueue } from '../api/queues.ts';
+import { isFound, isMissingRoute } from '../api/refusals.ts';
 import {
   CheckFailed,
   CliError,
@@ -11,10 +11,10 @@ import {
   NotFound,
   NotOverHttp,
   UsageError,
-} from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { Cluster, NodeVersion } from './cluster.js';
+} from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { Cluster, NodeVersion } from './cluster.ts';
 
 /** rabbitmqctl's error for a missing queue in the given version. */
 export const noSuchQueue = (queue: string, vhost: string, rabbitmq: string): DataError =>

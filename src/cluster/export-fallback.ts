@@ -1,17 +1,17 @@
 import { buffer } from 'node:stream/consumers';
-import { completeExport } from '../api/complete-export.js';
-import { type Fields, rewriteList } from '../api/definitions.js';
-import { isConnectionLost } from '../api/errors.js';
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import type { Overview } from '../api/overview.js';
-import { asRecord } from '../api/shapes.js';
-import { QueueUnlisted } from '../api/unlisted-queues.js';
-import { CheckFailed, CliError, NotFound, Unavailable } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { Node } from './cluster.js';
-import { isServerError } from './fallback.js';
-import { toolNotice } from './tool-notice.js';
+import { completeExport } from '../api/complete-export.ts';
+import { type Fields, rewriteList } from '../api/definitions.ts';
+import { isConnectionLost } from '../api/errors.ts';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import type { Overview } from '../api/overview.ts';
+import { asRecord } from '../api/shapes.ts';
+import { QueueUnlisted } from '../api/unlisted-queues.ts';
+import { CheckFailed, CliError, NotFound, Unavailable } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { Node } from './cluster.ts';
+import { isServerError } from './fallback.ts';
+import { toolNotice } from './tool-notice.ts';
 
 export interface ExportFallback {
   /** Nodes for the fallback, in order of preference. Undefined with --api-only. */

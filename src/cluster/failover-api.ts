@@ -1,7 +1,7 @@
-import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { stopwatch } from '../async/clock.js';
-import { CheckFailed, DataError, NotPermitted, Unavailable } from '../errors.js';
-import { InMinority, WaitsForPeer } from './sick-errors.js';
+import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.ts';
+import { stopwatch } from '../async/clock.ts';
+import { CheckFailed, DataError, NotPermitted, Unavailable } from '../errors.ts';
+import { InMinority, WaitsForPeer } from './sick-errors.ts';
 
 export interface FailoverCandidate {
   readonly name: string;

@@ -1,7 +1,7 @@
-import { LoginRefused } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { getCurrentUser } from '../api/users.js';
-import { DataError, NotFound, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
+import { LoginRefused } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { DataError, NotFound, NotOverHttp, NotPermitted, Unavailable } from '../errors.ts';
 
 /** True if fallback to the node tool is allowed: HTTP is unavailable, or the default guest login was refused. */
 export const allowsFallback = (error: unknown): boolean =>

@@ -1,15 +1,15 @@
-import { ApiUnavailable, NoConnectionInTime } from '../api/errors.js';
-import { listNodes } from '../api/nodes.js';
-import { getOverview } from '../api/overview.js';
-import { asRecord } from '../api/shapes.js';
-import { getCurrentUser } from '../api/users.js';
-import { listVhosts } from '../api/vhosts.js';
-import { hostOf, isFullName, isLoopback, shortHost } from '../config/addresses.js';
-import type { EntryKeys } from '../config/new-entry.js';
-import { asUnknown, CheckFailed, type CliError, Unavailable } from '../errors.js';
-import type { Cluster, Node } from './cluster.js';
-import { nodesBehind } from './load-balancer.js';
-import { hiddenVhosts } from './visibility.js';
+import { ApiUnavailable, NoConnectionInTime } from '../api/errors.ts';
+import { listNodes } from '../api/nodes.ts';
+import { getOverview } from '../api/overview.ts';
+import { asRecord } from '../api/shapes.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { listVhosts } from '../api/vhosts.ts';
+import { hostOf, isFullName, isLoopback, shortHost } from '../config/addresses.ts';
+import type { EntryKeys } from '../config/new-entry.ts';
+import { asUnknown, CheckFailed, type CliError, Unavailable } from '../errors.ts';
+import type { Cluster, Node } from './cluster.ts';
+import { nodesBehind } from './load-balancer.ts';
+import { hiddenVhosts } from './visibility.ts';
 
 /** Runs `work` on the cluster that an entry with these keys would describe. */
 export type WithEntry = <T>(keys: EntryKeys, work: (cluster: Cluster) => Promise<T>) => Promise<T>;

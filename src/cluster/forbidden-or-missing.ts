@@ -1,12 +1,12 @@
-import { AccessRefused, closedVhostsError, ownPermissionsHint } from '../api/errors.js';
-import { type ManagementApi, path, type RequestOptions, vhostOfPath } from '../api/management-api.js';
-import { getOverview } from '../api/overview.js';
-import { type CurrentUser, getCurrentUser, setsOwnPermissions } from '../api/users.js';
-import { listVhosts } from '../api/vhosts.js';
-import { asUnknown, NotFound } from '../errors.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { aroundRequests } from './retry.js';
-import { canSeeAllObjects } from './visibility.js';
+import { AccessRefused, closedVhostsError, ownPermissionsHint } from '../api/errors.ts';
+import { type ManagementApi, path, type RequestOptions, vhostOfPath } from '../api/management-api.ts';
+import { getOverview } from '../api/overview.ts';
+import { type CurrentUser, getCurrentUser, setsOwnPermissions } from '../api/users.ts';
+import { listVhosts } from '../api/vhosts.ts';
+import { asUnknown, NotFound } from '../errors.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { aroundRequests } from './retry.ts';
+import { canSeeAllObjects } from './visibility.ts';
 
 /**
  * RabbitMQ can answer 404 both for a missing object and for a virtual host that is closed to the login, in the same

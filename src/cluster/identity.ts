@@ -1,14 +1,14 @@
 // Two clusters can have equal node names and cluster names, and an import can copy the cluster id. So these can only
 // show that two clusters differ. A node's process shows that they are one, and so does its machine.
 
-import type { ManagementApi } from '../api/management-api.js';
-import { listNodes } from '../api/nodes.js';
-import { getOverview } from '../api/overview.js';
-import { getGlobalParameter } from '../api/parameters.js';
-import { hostOf, shortHost } from '../config/addresses.js';
-import { asUnknown } from '../errors.js';
-import type { Node } from './cluster.js';
-import { nodeNameViaTool } from './discovery.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listNodes } from '../api/nodes.ts';
+import { getOverview } from '../api/overview.ts';
+import { getGlobalParameter } from '../api/parameters.ts';
+import { hostOf, shortHost } from '../config/addresses.ts';
+import { asUnknown } from '../errors.ts';
+import type { Node } from './cluster.ts';
+import { nodeNameViaTool } from './discovery.ts';
 
 /** What one address tells about its cluster. Most of it depends on the user's tags and on the statistics. */
 export interface Identity {

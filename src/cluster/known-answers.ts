@@ -1,13 +1,13 @@
-import { type Path, path, type RequestOptions } from '../api/management-api.js';
-import type { ClusterNode } from '../api/nodes.js';
-import type { Overview } from '../api/overview.js';
-import type { Queue } from '../api/queues.js';
-import { getCurrentUser } from '../api/users.js';
-import { NotFound } from '../errors.js';
-import { script } from '../ssh/script.js';
-import type { Node } from './cluster.js';
-import type { WaitsForPeer } from './sick-errors.js';
-import { noAnswer, type Sight } from './sight.js';
+import { type Path, path, type RequestOptions } from '../api/management-api.ts';
+import type { ClusterNode } from '../api/nodes.ts';
+import type { Overview } from '../api/overview.ts';
+import type { Queue } from '../api/queues.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { NotFound } from '../errors.ts';
+import { script } from '../ssh/script.ts';
+import type { Node } from './cluster.ts';
+import type { WaitsForPeer } from './sick-errors.ts';
+import { noAnswer, type Sight } from './sight.ts';
 
 /** What the members that answer know, in the shapes of the HTTP API. */
 interface Known {

@@ -1,8 +1,8 @@
-import { tagHint } from '../api/errors.js';
-import { getCurrentUser } from '../api/users.js';
-import { asUnknown, NotOverHttp, NotPermitted, Unavailable } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import type { Cluster } from './cluster.js';
+import { tagHint } from '../api/errors.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { asUnknown, NotOverHttp, NotPermitted, Unavailable } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import type { Cluster } from './cluster.ts';
 
 /** A change that a node tool is about to make in place of HTTP, and what HTTP would demand for it. */
 export interface Change {

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { type ManagementApi, path } from '../api/management-api.js';
-import { asRecord, filterObjects } from '../api/shapes.js';
-import { onAbort } from '../async/on-abort.js';
-import type { Environment } from '../config/flags-and-env.js';
-import type { NodeSettings } from '../config/node-settings.js';
-import { cacheDirectory, readPrivate, writePrivate } from '../config/private-file.js';
-import type { Settings } from '../config/settings.js';
-import { openCluster } from './open.js';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import { asRecord, filterObjects } from '../api/shapes.ts';
+import { onAbort } from '../async/on-abort.ts';
+import type { Environment } from '../config/flags-and-env.ts';
+import type { NodeSettings } from '../config/node-settings.ts';
+import { cacheDirectory, readPrivate, writePrivate } from '../config/private-file.ts';
+import type { Settings } from '../config/settings.ts';
+import { openCluster } from './open.ts';
 
 /** The kinds of object whose names a cluster can list. */
 export type NameKind = 'queue' | 'exchange' | 'vhost' | 'user' | 'policy' | 'operator-policy' | 'node' | 'feature-flag';
@@ -54,7 +54,7 @@ export async function liveNames(
   if (cached !== undefined && isCacheHit(cached, query) && !(inBackground && cached.failed)) return cached.names;
   if (!settings.nodes.every(hasNonInteractiveLogin)) return [];
   // Loading undici takes as long as the whole wait, so the clock starts afterwards.
-  await import('../api/transport.js');
+  await import('../api/transport.ts');
   const signal = AbortSignal.timeout(inBackground ? backgroundTimeout * 1000 : promptTimeout);
   // With a timeout, a hung node leaves time for the next one.
   const timeout = inBackground ? { value: backgroundTimeout, origin: 'completion' } : settings.timeout;

@@ -1,8 +1,8 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { getOverview, identityColumns, type Overview } from '../api/overview.js';
-import { hostOf, isLocalhost, shortHost } from '../config/addresses.js';
-import { TimedOut, Unavailable } from '../errors.js';
-import type { Cluster } from './cluster.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getOverview, identityColumns, type Overview } from '../api/overview.ts';
+import { hostOf, isLocalhost, shortHost } from '../config/addresses.ts';
+import { TimedOut, Unavailable } from '../errors.ts';
+import type { Cluster } from './cluster.ts';
 
 /** As many as the client has connections, because a TCP balancer chooses a node for each connection. */
 const probes = 8;

@@ -1,7 +1,7 @@
-import type { Settings } from '../config/settings.js';
-import { type PassThroughResult, type Result, value } from '../format/result.js';
-import { hideInLogLine } from '../text/hide-secrets.js';
-import type { Node } from './cluster.js';
+import type { Settings } from '../config/settings.ts';
+import { type PassThroughResult, type Result, value } from '../format/result.ts';
+import { hideInLogLine } from '../text/hide-secrets.ts';
+import type { Node } from './cluster.ts';
 
 /** Hides the secrets in a broker's log, line by line: it logs a refused URI with its password. */
 export function hideInLog(tool: PassThroughResult): PassThroughResult {
@@ -37,7 +37,7 @@ export async function consoleTail(
   count: number,
 ): Promise<Result | undefined> {
   if (node.host.container === undefined || settings.apiOnly.value) return undefined;
-  const { containerWithLog, lastConsoleLines } = await import('./console-log.js');
+  const { containerWithLog, lastConsoleLines } = await import('./console-log.ts');
   const container = await containerWithLog(node);
   if (container === undefined) return undefined;
   const text = await lastConsoleLines(container, count);
@@ -51,7 +51,7 @@ export async function consoleStream(
   seconds: number | undefined,
 ): Promise<PassThroughResult | undefined> {
   if (node.host.container === undefined || settings.apiOnly.value) return undefined;
-  const { containerWithLog, followConsole } = await import('./console-log.js');
+  const { containerWithLog, followConsole } = await import('./console-log.ts');
   const container = await containerWithLog(node);
   return container && followConsole(container, seconds, signal);
 }

@@ -1,9 +1,9 @@
-import { LoginRefused } from '../api/errors.js';
-import { getCurrentUser } from '../api/users.js';
-import type { NodeSettings, Settings } from '../config/settings.js';
-import { NotPermitted } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import type { Cluster } from './cluster.js';
+import { LoginRefused } from '../api/errors.ts';
+import { getCurrentUser } from '../api/users.ts';
+import type { NodeSettings, Settings } from '../config/settings.ts';
+import { NotPermitted } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import type { Cluster } from './cluster.ts';
 
 /** Called after the command. Returns advice on how to log in from now on; empty if the login is unaffected. */
 export type LoginAdvice = () => Promise<readonly string[]>;

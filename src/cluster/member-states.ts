@@ -1,9 +1,9 @@
-import { checkAlarms } from '../api/health.js';
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import type { ClusterNode } from '../api/nodes.js';
-import { expectList } from '../api/shapes.js';
-import { asUnknown } from '../errors.js';
-import { commandToType, startAdvice } from '../text/advice.js';
+import { checkAlarms } from '../api/health.ts';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import type { ClusterNode } from '../api/nodes.ts';
+import { expectList } from '../api/shapes.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType, startAdvice } from '../text/advice.ts';
 
 /** The members as the answering node sees them. All lists have sorted node names. */
 export interface MemberStates {

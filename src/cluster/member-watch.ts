@@ -1,14 +1,14 @@
-import { ApiUnavailable } from '../api/errors.js';
-import { type ManagementApi, type Path, path, type RequestOptions } from '../api/management-api.js';
-import { getCurrentUser } from '../api/users.js';
-import { never, pause, stopwatch } from '../async/clock.js';
-import type { WatchRules } from '../config/settings.js';
-import { DataError, TimedOut, Unavailable } from '../errors.js';
-import type { Cluster, Node } from './cluster.js';
-import { aroundRequests } from './retry.js';
-import { healthAdvice, InMinority, minorityGap, WaitsForPeer } from './sick-errors.js';
-import { forProbes, hasMajority, type Look, listMembers, lookFrom, noAnswer } from './sight.js';
-import { canSeeAllObjects } from './visibility.js';
+import { ApiUnavailable } from '../api/errors.ts';
+import { type ManagementApi, type Path, path, type RequestOptions } from '../api/management-api.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { never, pause, stopwatch } from '../async/clock.ts';
+import type { WatchRules } from '../config/settings.ts';
+import { DataError, TimedOut, Unavailable } from '../errors.ts';
+import type { Cluster, Node } from './cluster.ts';
+import { aroundRequests } from './retry.ts';
+import { healthAdvice, InMinority, minorityGap, WaitsForPeer } from './sick-errors.ts';
+import { forProbes, hasMajority, type Look, listMembers, lookFrom, noAnswer } from './sight.ts';
+import { canSeeAllObjects } from './visibility.ts';
 
 /** In ms: the silence after which a read gets a probe, and the age of an answer that still counts for a write. */
 const silence = 1000;
@@ -30,7 +30,7 @@ export class MemberWatch {
   readonly #outvoted = new Set<Node>();
   readonly #probes = new Map<Node, Promise<unknown>>();
   readonly #sinceAnswer = new Map<Node, () => number>();
-  #known: Promise<typeof import('./known-answers.js')> | undefined;
+  #known: Promise<typeof import('./known-answers.ts')> | undefined;
 
   constructor(cluster: Cluster, rules: WatchRules) {
     this.#cluster = cluster;
@@ -189,7 +189,7 @@ export class MemberWatch {
   #withKnownAnswers(api: ManagementApi): ManagementApi {
     const instead = async (error: unknown, target: Path, options: RequestOptions | undefined) => {
       if (!(error instanceof WaitsForPeer)) throw error;
-      this.#known ??= import('./known-answers.js');
+      this.#known ??= import('./known-answers.ts');
       const known = await (await this.#known).knownAnswer(error, target, options);
       if (known?.isWhole !== true) this.#rules.reportSilence?.(error);
       if (known === undefined) throw error;

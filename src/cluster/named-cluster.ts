@@ -1,13 +1,13 @@
-import { LoginRefused, LoopbackOnly } from '../api/errors.js';
-import { hostOf } from '../config/addresses.js';
-import type { Setting } from '../config/layer.js';
-import type { NodeSettings } from '../config/node-settings.js';
-import { Passwords, Tokens } from '../config/secrets.js';
-import type { Detour, ProcessContext, Settings } from '../config/settings.js';
-import { asUnknown, CliError, ConfigError } from '../errors.js';
-import type { Cluster } from './cluster.js';
-import { compareIdentities, type Identity, identityOnMachine, identityOverHttp, type Likeness } from './identity.js';
-import { openCluster } from './open.js';
+import { LoginRefused, LoopbackOnly } from '../api/errors.ts';
+import { hostOf } from '../config/addresses.ts';
+import type { Setting } from '../config/layer.ts';
+import type { NodeSettings } from '../config/node-settings.ts';
+import { Passwords, Tokens } from '../config/secrets.ts';
+import type { Detour, ProcessContext, Settings } from '../config/settings.ts';
+import { asUnknown, CliError, ConfigError } from '../errors.ts';
+import type { Cluster } from './cluster.ts';
+import { compareIdentities, type Identity, identityOnMachine, identityOverHttp, type Likeness } from './identity.ts';
+import { openCluster } from './open.ts';
 
 /** The settings to use, and a context whose hooks check each address that has not answered yet. */
 export interface GuardedRoute {
@@ -85,12 +85,16 @@ class DetourCheck {
   /** The entry's nodes without the variables, also those that -n leaves out. */
   readonly own: Settings['nodes'];
 
-  constructor(
-    private readonly settings: Settings,
-    private readonly detour: Detour,
-    private readonly context: ProcessContext,
-    private readonly onlyReads: boolean,
-  ) {
+  private readonly settings: Settings;
+  private readonly detour: Detour;
+  private readonly context: ProcessContext;
+  private readonly onlyReads: boolean;
+
+  constructor(settings: Settings, detour: Detour, context: ProcessContext, onlyReads: boolean) {
+    this.settings = settings;
+    this.detour = detour;
+    this.context = context;
+    this.onlyReads = onlyReads;
     const { nodes, listedNames, forMember } = detour.direct;
     this.own = [...nodes, ...listedNames.filter((name) => nodes.every((n) => n.name.value !== name)).map(forMember)];
   }

@@ -1,16 +1,16 @@
-import type { ApiSettings } from '../api/api-settings.js';
-import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import type { NodeSettings, NodeSshSettings } from '../config/node-settings.js';
-import type { Passwords, Tokens } from '../config/secrets.js';
-import type { ProcessContext } from '../config/settings.js';
-import { ConfigError, Interrupted } from '../errors.js';
-import { containerOf } from '../machines/containers/engines.js';
-import { containerText } from '../ssh/container.js';
-import type { Host, SshSettings } from '../ssh/host.js';
-import { isWindows } from '../system/platform.js';
-import { noteContainer } from '../text/advice.js';
-import { tellingForbiddenFromMissing } from './forbidden-or-missing.js';
-import { aroundRequests } from './retry.js';
+import type { ApiSettings } from '../api/api-settings.ts';
+import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.ts';
+import type { NodeSettings, NodeSshSettings } from '../config/node-settings.ts';
+import type { Passwords, Tokens } from '../config/secrets.ts';
+import type { ProcessContext } from '../config/settings.ts';
+import { ConfigError, Interrupted } from '../errors.ts';
+import { containerOf } from '../machines/containers/engines.ts';
+import { containerText } from '../ssh/container.ts';
+import type { Host, SshSettings } from '../ssh/host.ts';
+import { isWindows } from '../system/platform.ts';
+import { noteContainer } from '../text/advice.ts';
+import { tellingForbiddenFromMissing } from './forbidden-or-missing.ts';
+import { aroundRequests } from './retry.ts';
 
 // Both clients load on first use, so an HTTP command never loads SSH and vice versa.
 
@@ -22,10 +22,10 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
   const unchecked = lazyHost(machineName(settings.ssh), undefined, async () => {
     if (options.openHost) return options.openHost(settings);
     if (host.value === undefined) {
-      const { localHost, localWindowsBroker } = await import('../ssh/local.js');
+      const { localHost, localWindowsBroker } = await import('../ssh/local.ts');
       return isWindows && exec.value === undefined ? localWindowsBroker() : localHost(options.debug);
     }
-    return (await import('../ssh/ssh-host.js')).openHost(sshSettings(host.value, settings.ssh, options));
+    return (await import('../ssh/ssh-host.ts')).openHost(sshSettings(host.value, settings.ssh, options));
   });
   const unsignalled: Host = {
     ...unchecked,
@@ -50,14 +50,14 @@ export function createNodeHost(settings: NodeSettings, options: ProcessContext):
   const inside = lazyHost(isEvident ? name : `${name} on ${machine.name}`, options.signal, async () =>
     options.openHost
       ? machine
-      : (await import('../machines/containers/prefixed-host.js')).prefixedHost(unsignalled, prefix, options.debug),
+      : (await import('../machines/containers/prefixed-host.ts')).prefixedHost(unsignalled, prefix, options.debug),
   );
   const ports =
     portForward &&
     container &&
     lazyResource(
       `the port-forward to ${name}`,
-      async () => new (await import('../machines/containers/port-forward.js')).PodPorts(container),
+      async () => new (await import('../machines/containers/port-forward.ts')).PodPorts(container),
     );
   return {
     ...inside,
@@ -89,7 +89,7 @@ export function createApiFactory(
 ): (url: string) => ManagementApi {
   return (url) =>
     lazyApi(url, options.signal, async () => {
-      const open = options.openApi ?? (await import('../api/client.js')).openApi;
+      const open = options.openApi ?? (await import('../api/client.ts')).openApi;
       const login = await apiSettingsOf(settings, host, options, access);
       const api = tellingForbiddenFromMissing(open({ ...login, url }), login.token ? undefined : login.username);
       const { beforeRequest } = options;

@@ -1,22 +1,22 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { getOverview, identityColumns } from '../api/overview.js';
-import { getCurrentUser } from '../api/users.js';
-import { hostOf, isFullName, matchingNode } from '../config/addresses.js';
-import type { NodeSettings } from '../config/node-settings.js';
-import { Passwords, Tokens } from '../config/secrets.js';
-import type { ProcessContext, Settings } from '../config/settings.js';
-import { asUnknown, DataError } from '../errors.js';
-import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.js';
-import type { Cluster, Node, NodeVersion } from './cluster.js';
-import { memberNames, sortedMembersViaTool, versionViaTool } from './discovery.js';
-import { withExportFallback } from './export-fallback.js';
-import { FailoverApi } from './failover-api.js';
-import { MemberWatch } from './member-watch.js';
-import { timeoutInMs } from './node-clients.js';
-import { type Retry, retrying } from './retry.js';
-import type { WriteGate } from './write-gate.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getOverview, identityColumns } from '../api/overview.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { hostOf, isFullName, matchingNode } from '../config/addresses.ts';
+import type { NodeSettings } from '../config/node-settings.ts';
+import { Passwords, Tokens } from '../config/secrets.ts';
+import type { ProcessContext, Settings } from '../config/settings.ts';
+import { asUnknown, DataError } from '../errors.ts';
+import { BrokerNode, fetchVersion, type SharedNodeState } from './broker-node.ts';
+import type { Cluster, Node, NodeVersion } from './cluster.ts';
+import { memberNames, sortedMembersViaTool, versionViaTool } from './discovery.ts';
+import { withExportFallback } from './export-fallback.ts';
+import { FailoverApi } from './failover-api.ts';
+import { MemberWatch } from './member-watch.ts';
+import { timeoutInMs } from './node-clients.ts';
+import { type Retry, retrying } from './retry.ts';
+import type { WriteGate } from './write-gate.ts';
 
-export type { ProcessContext } from '../config/settings.js';
+export type { ProcessContext } from '../config/settings.ts';
 
 /** The cluster that settings describe. Connects to nothing, loads neither the HTTP nor the SSH client. */
 export function openCluster(settings: Settings, options: ProcessContext, retry?: Retry): Cluster {

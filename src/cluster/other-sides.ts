@@ -1,9 +1,9 @@
-import { ApiUnavailable } from '../api/errors.js';
-import { listFeatureFlags } from '../api/feature-flags.js';
-import { path } from '../api/management-api.js';
-import { asUnknown } from '../errors.js';
-import { hasKhepri } from '../versions/khepri.js';
-import type { Cluster } from './cluster.js';
+import { ApiUnavailable } from '../api/errors.ts';
+import { listFeatureFlags } from '../api/feature-flags.ts';
+import { path } from '../api/management-api.ts';
+import { asUnknown } from '../errors.ts';
+import { hasKhepri } from '../versions/khepri.ts';
+import type { Cluster } from './cluster.ts';
 
 /**
  * With Mnesia, a member that runs apart can win when the partition ends, and then undoes all that it has missed. Returns

@@ -1,7 +1,7 @@
-import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { getListeners, getOverview, identityColumns, isTcp, type Listener, type Overview } from '../api/overview.js';
-import { hostOf, withPort } from '../config/addresses.js';
-import { Unavailable } from '../errors.js';
+import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.ts';
+import { getListeners, getOverview, identityColumns, isTcp, type Listener, type Overview } from '../api/overview.ts';
+import { hostOf, withPort } from '../config/addresses.ts';
+import { Unavailable } from '../errors.ts';
 
 /** A different node answers at the requested node's address. Only the identity check was sent. */
 class AnotherNodeAnswers extends Unavailable {

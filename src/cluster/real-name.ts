@@ -1,8 +1,8 @@
-import { getOverview, identityColumns } from '../api/overview.js';
-import { headOf, hostOf } from '../config/addresses.js';
-import { asUnknown } from '../errors.js';
-import type { Cluster, Node } from './cluster.js';
-import { isAddressOf } from './load-balancer.js';
+import { getOverview, identityColumns } from '../api/overview.ts';
+import { headOf, hostOf } from '../config/addresses.ts';
+import { asUnknown } from '../errors.ts';
+import type { Cluster, Node } from './cluster.ts';
+import { isAddressOf } from './load-balancer.ts';
 
 /**
  * Returns the name of the node that `given` means, if its host part is only an address or an alias of that node's

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NoConnectionInTime, NoTokenNow } from '../api/errors.js';
-import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.js';
-import { stopwatch } from '../async/clock.js';
-import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
+import { NoConnectionInTime, NoTokenNow } from '../api/errors.ts';
+import type { ManagementApi, Method, Path, RequestOptions } from '../api/management-api.ts';
+import { stopwatch } from '../async/clock.ts';
+import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.ts';
 
 export interface RetryOptions {
   /** The last attempt starts this many ms after the first. */

@@ -1,16 +1,16 @@
-import { NotOverHttp, Unavailable } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import type { Node } from './cluster.js';
-import type { Sight } from './sight.js';
+import { NotOverHttp, Unavailable } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import type { Node } from './cluster.ts';
+import type { Sight } from './sight.ts';
 
 export const healthAdvice = (): string => `To see what is wrong: ${commandToType('health')}`;
 
 /** The member answers, but this request waits for a peer. No other member would answer it sooner. */
 export class WaitsForPeer extends NotOverHttp {
-  constructor(
-    readonly member: Node,
-    readonly sight: Sight,
-  ) {
+  readonly member: Node;
+  readonly sight: Sight;
+
+  constructor(member: Node, sight: Sight) {
     const [verb, subject] = sight.awaited.length === 1 ? ['hangs or is', 'it knows'] : ['hang or are', 'they know'];
     super(
       `${sight.awaited.join(' and ')} ${verb} cut off from ${member.name}, so the answer lacks what only ${subject}`,
@@ -18,6 +18,8 @@ export class WaitsForPeer extends NotOverHttp {
         hint: `The other nodes stop waiting for a silent node after about a minute (net_ticktime).\n${healthAdvice()}`,
       },
     );
+    this.member = member;
+    this.sight = sight;
   }
 }
 

@@ -1,12 +1,12 @@
-import { type ManagementApi, type Path, path, type RequestOptions } from '../api/management-api.js';
-import type { ClusterNode } from '../api/nodes.js';
-import { expectList } from '../api/shapes.js';
-import { getCurrentUser } from '../api/users.js';
-import { pause, stopwatch } from '../async/clock.js';
-import { CliError, NotFound } from '../errors.js';
-import type { Node } from './cluster.js';
-import { aroundRequests } from './retry.js';
-import { canSeeAllObjects } from './visibility.js';
+import { type ManagementApi, type Path, path, type RequestOptions } from '../api/management-api.ts';
+import type { ClusterNode } from '../api/nodes.ts';
+import { expectList } from '../api/shapes.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { pause, stopwatch } from '../async/clock.ts';
+import { CliError, NotFound } from '../errors.ts';
+import type { Node } from './cluster.ts';
+import { aroundRequests } from './retry.ts';
+import { canSeeAllObjects } from './visibility.ts';
 
 /** The cluster as one member sees it. */
 export interface Sight {
@@ -73,7 +73,7 @@ async function look(node: Node, names: readonly string[], onSide: (sight: Sight)
     const awaited = members.filter((name) => !runs.has(name));
     if (canCall && awaited.length > 0) return { members, missing: members.filter((name) => !runs.get(name)), awaited };
     if (isListed) return listed;
-    const known = await (await import('./known-answers.js')).askMachine(node, []);
+    const known = await (await import('./known-answers.ts')).askMachine(node, []);
     return known !== undefined && known.sight.awaited.length > 0 ? known.sight : listed;
   };
   return Promise.race([listed, byCalls()]);

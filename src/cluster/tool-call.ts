@@ -1,11 +1,11 @@
-import { hostOf } from '../config/addresses.js';
-import type { PassThroughResult } from '../format/result.js';
-import { evalOwn } from '../machines/broker/own-eval.js';
-import { passTool, runTool, type ToolOptions, toolJson } from '../machines/broker/rabbitmqctl.js';
-import type { ExecOptions, Host, Output } from '../ssh/host.js';
-import { CommandLimits } from '../ssh/limits.js';
-import type { Node, ToolCallOptions } from './cluster.js';
-import { actsOnOwnMachine, chooseToolHost } from './tool-host.js';
+import { hostOf } from '../config/addresses.ts';
+import type { PassThroughResult } from '../format/result.ts';
+import { evalOwn } from '../machines/broker/own-eval.ts';
+import { passTool, runTool, type ToolOptions, toolJson } from '../machines/broker/rabbitmqctl.ts';
+import type { ExecOptions, Host, Output } from '../ssh/host.ts';
+import { CommandLimits } from '../ssh/limits.ts';
+import type { Node, ToolCallOptions } from './cluster.ts';
+import { actsOnOwnMachine, chooseToolHost } from './tool-host.ts';
 
 // The only file that adds --node, --longnames and sudo. It loads the SSH code, so import it on first use.
 

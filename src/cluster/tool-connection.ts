@@ -1,6 +1,6 @@
-import { CheckFailed } from '../errors.js';
-import type { Output } from '../ssh/host.js';
-import { commandToType } from '../text/advice.js';
+import { CheckFailed } from '../errors.ts';
+import type { Output } from '../ssh/host.ts';
+import { commandToType } from '../text/advice.ts';
 
 /** The node tool got no answer, so the node may be running or not. */
 export class ToolCannotConnect extends CheckFailed {}

@@ -1,7 +1,7 @@
-import { CliError, Interrupted, WrongHostKey } from '../errors.js';
-import type { Host } from '../ssh/host.js';
-import type { LocalTools } from './cluster.js';
-import { cookieNotice } from './tool-notice.js';
+import { CliError, Interrupted, WrongHostKey } from '../errors.ts';
+import type { Host } from '../ssh/host.ts';
+import type { LocalTools } from './cluster.ts';
+import { cookieNotice } from './tool-notice.ts';
 
 /**
  * Chooses where a node tool runs if this machine has the tools too: on the node's machine, or here if `pings` shows

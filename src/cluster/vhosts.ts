@@ -1,11 +1,11 @@
-import { AccessRefused, TagNeeded } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { noSuchVhost } from '../api/refusals.js';
-import { getVhost, givenVhost, putVhost, type VhostDefinition } from '../api/vhosts.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { CliError } from '../errors.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { Cluster } from './cluster.js';
+import { AccessRefused, TagNeeded } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { noSuchVhost } from '../api/refusals.ts';
+import { getVhost, givenVhost, putVhost, type VhostDefinition } from '../api/vhosts.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { CliError } from '../errors.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { Cluster } from './cluster.ts';
 
 type Note = (line: string) => void;
 

@@ -1,17 +1,17 @@
-import { closedVhostsError, TagNeeded } from '../api/errors.js';
-import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.js';
-import { type ManagementApi, type Path, path } from '../api/management-api.js';
-import { getOverview, identityColumns } from '../api/overview.js';
-import { listUserPermissions } from '../api/permissions.js';
-import { isFound } from '../api/refusals.js';
-import { streamItems } from '../api/shapes.js';
-import { type CurrentUser, getCurrentUser } from '../api/users.js';
-import { listVhosts } from '../api/vhosts.js';
-import { collectItems, type Items } from '../async/items.js';
-import { NotPermitted, type ReportGap } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { isProbeVhost } from './probe-names.js';
+import { closedVhostsError, TagNeeded } from '../api/errors.ts';
+import { type HealthCheckResponse, healthCheckIfSupported } from '../api/health.ts';
+import { type ManagementApi, type Path, path } from '../api/management-api.ts';
+import { getOverview, identityColumns } from '../api/overview.ts';
+import { listUserPermissions } from '../api/permissions.ts';
+import { isFound } from '../api/refusals.ts';
+import { streamItems } from '../api/shapes.ts';
+import { type CurrentUser, getCurrentUser } from '../api/users.ts';
+import { listVhosts } from '../api/vhosts.ts';
+import { collectItems, type Items } from '../async/items.ts';
+import { NotPermitted, type ReportGap } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { isProbeVhost } from './probe-names.ts';
 
 /**
  * True if HTTP lists everything for the user. Other users silently see only their own objects or those in their virtual

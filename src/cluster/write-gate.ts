@@ -1,5 +1,5 @@
-import type { ManagementApi, Path } from '../api/management-api.js';
-import { aroundRequests } from './retry.js';
+import type { ManagementApi, Path } from '../api/management-api.ts';
+import { aroundRequests } from './retry.ts';
 
 /** Every HTTP write to a node passes here, below failover and --retry. A run sets the guard while it has the lock. */
 export interface WriteGate {

@@ -1,6 +1,6 @@
-import { type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { option, vhost } from '../cli/flags/input.js';
-import { checkConsumer } from '../cli/flags/queues.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.ts';
+import { option, vhost } from '../cli/flags/input.ts';
+import { checkConsumer } from '../cli/flags/queues.ts';
 
 export default class ActivateStreamConsumer extends NodeToolCommand<typeof ActivateStreamConsumer> {
   static override readonly section = 'plugin';

@@ -1,6 +1,6 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.js';
-import { flag, rabbitctlOnly } from '../cli/flags/input.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.ts';
+import { flag, rabbitctlOnly } from '../cli/flags/input.ts';
 import {
   customCommandFlags,
   nodeArguments,
@@ -8,11 +8,11 @@ import {
   runFlags,
   syncCookie,
   timeoutFlag,
-} from '../cli/flags/operations.js';
-import type { Result } from '../format/result.js';
-import { addNodeSpec } from '../operations/add-node/spec.js';
-import { validateNodeInput } from '../runs/options/node-arguments.js';
-import { nodeOperation } from '../runs/runner/dispatch.js';
+} from '../cli/flags/operations.ts';
+import type { Result } from '../format/result.ts';
+import { addNodeSpec } from '../operations/add-node/spec.ts';
+import { validateNodeInput } from '../runs/options/node-arguments.ts';
+import { nodeOperation } from '../runs/runner/dispatch.ts';
 
 export default class AddNode extends BaseCommand<typeof AddNode> {
   static override readonly section = 'whole_cluster';

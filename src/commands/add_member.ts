@@ -1,13 +1,13 @@
-import { listNodes } from '../api/nodes.js';
-import { addMember } from '../api/queues.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { checkMembership, membership } from '../cli/flags/queues.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { explainQuorumRefusal } from '../cluster/explain-errors.js';
-import { NotOverHttp, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { listNodes } from '../api/nodes.ts';
+import { addMember } from '../api/queues.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { checkMembership, membership } from '../cli/flags/queues.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { explainQuorumRefusal } from '../cluster/explain-errors.ts';
+import { NotOverHttp, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class AddMember extends BaseCommand<typeof AddMember> {
   static override readonly section = 'replication';

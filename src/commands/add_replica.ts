@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
 
 export default class AddReplica extends NodeToolCommand<typeof AddReplica> {
   static override readonly section = 'replication';

@@ -1,6 +1,6 @@
-import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../encryption/signing-key.js';
-import type { Result } from '../format/result.js';
+import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.ts';
+import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../encryption/signing-key.ts';
+import type { Result } from '../format/result.ts';
 
 export default class AddSigningKey extends NodeToolCommand<typeof AddSigningKey> {
   static override readonly section = 'plugin';

@@ -1,14 +1,14 @@
-import { mapMissingRoute } from '../api/refusals.js';
-import { addSuperStream } from '../api/streams.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { integer, option, parsedOption, parseInteger, text, vhost } from '../cli/flags/input.js';
-import { checkSuperStream } from '../cli/flags/queues.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { DataError, NotOverHttp, UsageError } from '../errors.js';
-import { Atom } from '../format/erlang/term.js';
-import { type Result, value } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { mapMissingRoute } from '../api/refusals.ts';
+import { addSuperStream } from '../api/streams.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { integer, option, parsedOption, parseInteger, text, vhost } from '../cli/flags/input.ts';
+import { checkSuperStream } from '../cli/flags/queues.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { fallBackIfForbidden } from '../cluster/fallback.ts';
+import { DataError, NotOverHttp, UsageError } from '../errors.ts';
+import { Atom } from '../format/erlang/term.ts';
+import { type Result, value } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class AddSuperStream extends BaseCommand<typeof AddSuperStream> {
   static override readonly section = 'plugin';

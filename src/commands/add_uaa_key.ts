@@ -1,7 +1,7 @@
-import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../encryption/signing-key.js';
-import type { Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type Banner, type Needs, NodeToolCommand } from '../cli/base-command.ts';
+import { addSigningKey, checkSigningKey, signingKeyBanner, signingKeyInput } from '../encryption/signing-key.ts';
+import type { Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class AddUaaKey extends NodeToolCommand<typeof AddUaaKey> {
   static override readonly section = 'plugin';

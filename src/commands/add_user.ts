@@ -1,11 +1,11 @@
-import { isFound } from '../api/refusals.js';
-import { explainRejectedPassword, getUser, putUser } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, optional, secret, text } from '../cli/flags/input.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { DataError, UsageError } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { isFound } from '../api/refusals.ts';
+import { explainRejectedPassword, getUser, putUser } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, optional, secret, text } from '../cli/flags/input.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { DataError, UsageError } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class AddUser extends BaseCommand<typeof AddUser> {
   static override readonly section = 'user_management';

@@ -1,18 +1,18 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { deletePermission } from '../api/permissions.js';
-import { isFound } from '../api/refusals.js';
-import { whoAmI } from '../api/users.js';
-import { getVhost, putVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import type { Context } from '../cli/declaration/context.js';
-import { option, text } from '../cli/flags/input.js';
-import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { commandToType, lines } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { deletePermission } from '../api/permissions.ts';
+import { isFound } from '../api/refusals.ts';
+import { whoAmI } from '../api/users.ts';
+import { getVhost, putVhost } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { option, text } from '../cli/flags/input.ts';
+import { checkQueueType, defaultQueueType } from '../cli/flags/queues.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { withPartialProgress } from '../cluster/explain-errors.ts';
+import { DataError, Interrupted, TimedOut, Unavailable, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class AddVhost extends BaseCommand<typeof AddVhost> {
   static override readonly section = 'virtual_hosts';

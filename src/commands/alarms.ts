@@ -1,7 +1,7 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { type Result, value } from '../format/result.js';
-import { alarmLine } from '../status/cluster-status-format.js';
-import { getAlarms } from '../status/node-check.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { type Result, value } from '../format/result.ts';
+import { alarmLine } from '../status/cluster-status-format.ts';
+import { getAlarms } from '../status/node-check.ts';
 
 export default class Alarms extends BaseCommand<typeof Alarms> {
   static override readonly section = 'observability_and_health_checks';

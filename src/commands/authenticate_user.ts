@@ -1,9 +1,9 @@
-import { LoginRefused, LoopbackOnly, TagNeeded } from '../api/errors.js';
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, secret, text } from '../cli/flags/input.js';
-import { DataError, NotOverHttp, NotPermitted } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { LoginRefused, LoopbackOnly, TagNeeded } from '../api/errors.ts';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, secret, text } from '../cli/flags/input.ts';
+import { DataError, NotOverHttp, NotPermitted } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class AuthenticateUser extends BaseCommand<typeof AuthenticateUser> {
   static override readonly section = 'user_management';

@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { globalFlags } from '../cli/flags/global.js';
-import { text } from '../cli/flags/input.js';
-import { noOutput, type Result, value } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { globalFlags } from '../cli/flags/global.ts';
+import { text } from '../cli/flags/input.ts';
+import { noOutput, type Result, value } from '../format/result.ts';
 
 export default class Autocomplete extends BaseCommand<typeof Autocomplete> {
   static override readonly section = 'help';

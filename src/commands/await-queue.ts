@@ -1,10 +1,10 @@
-import { requireNameOrPattern } from '../changes/change-matches.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, integer, optional, takes, text, vhost } from '../cli/flags/input.js';
-import { pattern } from '../cli/flags/topology.js';
-import { UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { awaitQueues } from '../queues/await-queues.js';
+import { requireNameOrPattern } from '../changes/change-matches.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, integer, optional, takes, text, vhost } from '../cli/flags/input.ts';
+import { pattern } from '../cli/flags/topology.ts';
+import { UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { awaitQueues } from '../queues/await-queues.ts';
 
 const defaultTimeout = 300;
 

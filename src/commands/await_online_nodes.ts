@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listNodes } from '../api/nodes.js';
-import { getListeners } from '../api/overview.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { hasBooted, listensForAmqp } from '../cluster/booted.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { isServerError } from '../cluster/fallback.js';
-import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { listNodes } from '../api/nodes.ts';
+import { getListeners } from '../api/overview.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { hasBooted, listensForAmqp } from '../cluster/booted.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { isServerError } from '../cluster/fallback.ts';
+import { CliError, DataError, Interrupted, NotOverHttp, TimedOut } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 const defaultTimeout = 300;
 

@@ -1,8 +1,8 @@
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { pollHealthCheck } from '../status/node-check.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { pollHealthCheck } from '../status/node-check.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 const defaultTimeout = 120;
 const singleNodePrefix = 'Target node seems to be the only one in a single node cluster, the';

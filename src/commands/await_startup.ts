@@ -1,6 +1,6 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { nothing, type Result } from '../format/result.js';
-import { awaitBoot } from '../status/await-boot.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { awaitBoot } from '../status/await-boot.ts';
 
 export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
   static override readonly section = 'node_management';

@@ -1,12 +1,12 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
-import { belongsTo, flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { backupArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
-import type { Result } from '../format/result.js';
-import { runBackup } from '../operations/backup/entry.js';
-import { backupSpec } from '../operations/backup/spec.js';
-import { parseDirectoryArguments } from '../runs/options/directory-arguments.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { belongsTo, flag, rabbitctlOnly } from '../cli/flags/input.ts';
+import { backupArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import type { Result } from '../format/result.ts';
+import { runBackup } from '../operations/backup/entry.ts';
+import { backupSpec } from '../operations/backup/spec.ts';
+import { parseDirectoryArguments } from '../runs/options/directory-arguments.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
 
 // With --cold, the options for restarting a node also apply.
 const { 'backup-dir': _directory, 'cold-backup': _cold, ...coldBackupFlags } = restartNodeFlags;

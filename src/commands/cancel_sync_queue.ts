@@ -1,9 +1,9 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { NotOverHttp, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { declareQuorumCommand } from '../queues/mirroring.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { NotOverHttp, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { declareQuorumCommand } from '../queues/mirroring.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class CancelSyncQueue extends BaseCommand<typeof CancelSyncQueue> {
   static override readonly section = 'replication';

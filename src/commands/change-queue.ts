@@ -1,15 +1,15 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { naming, oneOf, optionalVhost, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.js';
-import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { settingFlags } from '../cli/flags/settings.js';
-import { pattern } from '../cli/flags/topology.js';
-import type { Result } from '../format/result.js';
-import { changeCommand } from '../operations/change-queue/entry.js';
-import { changeQueueSpec } from '../operations/change-queue/spec.js';
-import { parseNamedAction } from '../runs/options/named-action.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { queueArguments } from '../versions/refusals/accepted-keys.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { naming, oneOf, optionalVhost, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.ts';
+import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { settingFlags } from '../cli/flags/settings.ts';
+import { pattern } from '../cli/flags/topology.ts';
+import type { Result } from '../format/result.ts';
+import { changeCommand } from '../operations/change-queue/entry.ts';
+import { changeQueueSpec } from '../operations/change-queue/spec.ts';
+import { parseNamedAction } from '../runs/options/named-action.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { queueArguments } from '../versions/refusals/accepted-keys.ts';
 
 export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   static override readonly section = 'whole_cluster';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { DataError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { DataError } from '../errors.ts';
 
 export default class ChangeClusterNodeType extends NodeToolCommand<typeof ChangeClusterNodeType> {
   static override readonly section = 'cluster_management';

@@ -1,8 +1,8 @@
-import { noSuchUser } from '../api/refusals.js';
-import { changeUser, explainRejectedPassword } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, secret, text } from '../cli/flags/input.js';
-import { nothing, type Result } from '../format/result.js';
+import { noSuchUser } from '../api/refusals.ts';
+import { changeUser, explainRejectedPassword } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, secret, text } from '../cli/flags/input.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ChangePassword extends BaseCommand<typeof ChangePassword> {
   static override readonly section = 'user_management';

@@ -1,6 +1,6 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { rootSshTo } from '../cli/declaration/access.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { rootSshTo } from '../cli/declaration/access.ts';
+import type { Result } from '../format/result.ts';
 
 export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
   static override readonly section = 'whole_cluster';
@@ -20,6 +20,6 @@ export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../runs/trial/run-trial.js')).checkConfig(this.context);
+    return (await import('../runs/trial/run-trial.ts')).checkConfig(this.context);
   }
 }

@@ -1,9 +1,9 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { parsedOption, takes } from '../cli/flags/input.js';
-import { someOf } from '../cli/flags/queues.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { plainVersion } from '../text/quantities.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { parsedOption, takes } from '../cli/flags/input.ts';
+import { someOf } from '../cli/flags/queues.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { plainVersion } from '../text/quantities.ts';
 
 export default class CheckUpgrade extends BaseCommand<typeof CheckUpgrade> {
   static override readonly section = 'whole_cluster';
@@ -33,8 +33,8 @@ export default class CheckUpgrade extends BaseCommand<typeof CheckUpgrade> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    const { checkUpgrade } = await import('../operations/check-upgrade/check-upgrade.js');
-    const { reportResult } = await import('../operations/check-upgrade/report.js');
+    const { checkUpgrade } = await import('../operations/check-upgrade/check-upgrade.ts');
+    const { reportResult } = await import('../operations/check-upgrade/report.ts');
     const { to = '', permitted = [] } = this.flags;
     return reportResult(await checkUpgrade(this.cluster.api, to, permitted), this.context);
   }

@@ -1,8 +1,8 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { CheckFailed } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { alarmLine } from '../status/cluster-status-format.js';
-import { getAlarms } from '../status/node-check.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { CheckFailed } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { alarmLine } from '../status/cluster-status-format.ts';
+import { getAlarms } from '../status/node-check.ts';
 
 export default class CheckAlarms extends BaseCommand<typeof CheckAlarms> {
   static override readonly section = 'observability_and_health_checks';

@@ -4,15 +4,15 @@ import {
   healthCheckIfSupported,
   namesItsFiles,
   placeOfExpiring,
-} from '../api/health.js';
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { onManyNodes } from '../cli/declaration/many-nodes.js';
-import { integer, oneOf } from '../cli/flags/input.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { listenerPurpose } from '../status/listeners.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../api/health.ts';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { onManyNodes } from '../cli/declaration/many-nodes.ts';
+import { integer, oneOf } from '../cli/flags/input.ts';
+import { CheckFailed, NotOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { listenerPurpose } from '../status/listeners.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class CheckCertificateExpiration extends BaseCommand<typeof CheckCertificateExpiration> {
   static override readonly section = 'observability_and_health_checks';

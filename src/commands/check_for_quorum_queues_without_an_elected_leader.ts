@@ -1,11 +1,11 @@
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { checksAllQueues } from '../cli/declaration/access.js';
-import { flag, overriddenBy, text, vhost } from '../cli/flags/input.js';
-import { wholeHealthCheck } from '../cluster/visibility.js';
-import { NotOverHttp } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { endangeredQueuesError } from '../status/node-check.js';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { checksAllQueues } from '../cli/declaration/access.ts';
+import { flag, overriddenBy, text, vhost } from '../cli/flags/input.ts';
+import { wholeHealthCheck } from '../cluster/visibility.ts';
+import { NotOverHttp } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { endangeredQueuesError } from '../status/node-check.ts';
 
 export default class CheckForQuorumQueuesWithoutAnElectedLeader extends BaseCommand<
   typeof CheckForQuorumQueuesWithoutAnElectedLeader

@@ -1,7 +1,7 @@
-import { listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { CheckFailed, UsageError } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
+import { listUsedDeprecatedFeatures } from '../api/feature-flags.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { CheckFailed, UsageError } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
 
 export default class CheckIfAnyDeprecatedFeaturesAreUsed extends BaseCommand<
   typeof CheckIfAnyDeprecatedFeaturesAreUsed

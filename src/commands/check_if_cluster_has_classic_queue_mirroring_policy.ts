@@ -1,9 +1,9 @@
-import type { Policy } from '../api/policies.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hiddenVhostsGap } from '../cluster/visibility.js';
-import { CheckFailed } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { listMirroringPolicies } from '../queues/mirroring.js';
+import type { Policy } from '../api/policies.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { hiddenVhostsGap } from '../cluster/visibility.ts';
+import { CheckFailed } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { listMirroringPolicies } from '../queues/mirroring.ts';
 
 export default class CheckIfClusterHasClassicQueueMirroringPolicy extends BaseCommand<
   typeof CheckIfClusterHasClassicQueueMirroringPolicy

@@ -1,7 +1,7 @@
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import type { Result } from '../format/result.js';
-import { runNodeCheck } from '../status/node-check.js';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import type { Result } from '../format/result.ts';
+import { runNodeCheck } from '../status/node-check.ts';
 
 export default class CheckIfMetadataStoreIsInitialized extends BaseCommand<typeof CheckIfMetadataStoreIsInitialized> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,10 +1,10 @@
-import { healthCheckIfSupported } from '../api/health.js';
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { NotOverHttp } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { endangeredQueuesError, singleNodeExemption } from '../status/node-check.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { healthCheckIfSupported } from '../api/health.ts';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { NotOverHttp } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { endangeredQueuesError, singleNodeExemption } from '../status/node-check.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class CheckIfNodeIsMirrorSyncCritical extends BaseCommand<typeof CheckIfNodeIsMirrorSyncCritical> {
   static override readonly section = 'deprecated';

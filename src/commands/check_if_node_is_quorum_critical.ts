@@ -1,11 +1,11 @@
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { checksAllQueues } from '../cli/declaration/access.js';
-import { wholeHealthCheck } from '../cluster/visibility.js';
-import { NotOverHttp } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { type CheckExemption, endangeredQueuesError, singleNodeExemption } from '../status/node-check.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { checksAllQueues } from '../cli/declaration/access.ts';
+import { wholeHealthCheck } from '../cluster/visibility.ts';
+import { NotOverHttp } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { type CheckExemption, endangeredQueuesError, singleNodeExemption } from '../status/node-check.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class CheckIfNodeIsQuorumCritical extends BaseCommand<typeof CheckIfNodeIsQuorumCritical> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,9 +1,9 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { CheckFailed } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { alarmLine } from '../status/cluster-status-format.js';
-import { getAlarms } from '../status/node-check.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { CheckFailed } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { alarmLine } from '../status/cluster-status-format.ts';
+import { getAlarms } from '../status/node-check.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class CheckLocalAlarms extends BaseCommand<typeof CheckLocalAlarms> {
   static override readonly section = 'deprecated';

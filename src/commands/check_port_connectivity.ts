@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { option } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { option } from '../cli/flags/input.ts';
 
 /** A port may be open from here and closed on the node, or the other way round, so the node tool tries them. */
 export default class CheckPortConnectivity extends NodeToolCommand<typeof CheckPortConnectivity> {

@@ -1,10 +1,10 @@
-import { healthCheckIfSupported } from '../api/health.js';
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { listenerJson, localListenersOrEmpty, normaliseProtocol } from '../status/listeners.js';
+import { healthCheckIfSupported } from '../api/health.ts';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { CheckFailed, NotOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { listenerJson, localListenersOrEmpty, normaliseProtocol } from '../status/listeners.ts';
 
 export default class CheckProtocolListener extends BaseCommand<typeof CheckProtocolListener> {
   static override readonly section = 'observability_and_health_checks';

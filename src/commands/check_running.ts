@@ -1,7 +1,7 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { CheckFailed, Unavailable } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { bootMessage, isBooted } from '../status/boot-end.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { CheckFailed, Unavailable } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { bootMessage, isBooted } from '../status/boot-end.ts';
 
 export default class CheckRunning extends BaseCommand<typeof CheckRunning> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,10 +1,10 @@
-import { path } from '../api/management-api.js';
-import { listVhosts } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import type { Node } from '../cluster/cluster.js';
-import { unlistedVhostsGap, wholeHealthCheck } from '../cluster/visibility.js';
-import { CheckFailed } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
+import { path } from '../api/management-api.ts';
+import { listVhosts } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { unlistedVhostsGap, wholeHealthCheck } from '../cluster/visibility.ts';
+import { CheckFailed } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
 
 export default class CheckVirtualHosts extends BaseCommand<typeof CheckVirtualHosts> {
   static override readonly section = 'observability_and_health_checks';

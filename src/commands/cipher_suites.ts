@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, option } from '../cli/flags/input.js';
-import { DataError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag, option } from '../cli/flags/input.ts';
+import { DataError } from '../errors.ts';
 
 export default class CipherSuites extends NodeToolCommand<typeof CipherSuites> {
   static override readonly section = 'observability_and_health_checks';

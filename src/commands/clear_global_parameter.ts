@@ -1,9 +1,9 @@
-import { deleteGlobalParameter } from '../api/parameters.js';
-import { noSuchParameter } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
+import { deleteGlobalParameter } from '../api/parameters.ts';
+import { noSuchParameter } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ClearGlobalParameter extends BaseCommand<typeof ClearGlobalParameter> {
   static override readonly section = 'parameters';

@@ -1,11 +1,11 @@
-import { deletePolicy } from '../api/policies.js';
-import { mapNotFound, noSuchParameter } from '../api/refusals.js';
-import { lossesOfWrite } from '../changes/policy-writes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { naming, text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
+import { deletePolicy } from '../api/policies.ts';
+import { mapNotFound, noSuchParameter } from '../api/refusals.ts';
+import { lossesOfWrite } from '../changes/policy-writes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { naming, text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperatorPolicy> {
   static override readonly section = 'policies';
@@ -32,7 +32,7 @@ export default class ClearOperatorPolicy extends BaseCommand<typeof ClearOperato
 
   async run(): Promise<Result> {
     if (this.flags['dry-run'])
-      return (await import('../definitions/single-policy.js')).previewPolicy(this.context, 'operator-policies');
+      return (await import('../definitions/single-policy.ts')).previewPolicy(this.context, 'operator-policies');
     await mapNotFound(
       deletePolicy(this.cluster.api, this.flags.vhost, this.args.name, 'operator-policies'),
       noSuchParameter,

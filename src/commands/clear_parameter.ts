@@ -1,11 +1,11 @@
-import { deleteParameter } from '../api/parameters.js';
-import { mapNotFound, noSuchParameter } from '../api/refusals.js';
-import { lossesOfParameter } from '../changes/policy-writes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
+import { deleteParameter } from '../api/parameters.ts';
+import { mapNotFound, noSuchParameter } from '../api/refusals.ts';
+import { lossesOfParameter } from '../changes/policy-writes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class ClearParameter extends BaseCommand<typeof ClearParameter> {
   static override readonly section = 'parameters';

@@ -1,9 +1,9 @@
-import { noSuchUser } from '../api/refusals.js';
-import { changeUser } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
+import { noSuchUser } from '../api/refusals.ts';
+import { changeUser } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ClearPassword extends BaseCommand<typeof ClearPassword> {
   static override readonly section = 'user_management';

@@ -1,12 +1,12 @@
-import { checkUserAndVhost, deletePermission } from '../api/permissions.js';
-import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
-import { permissionLosses } from '../losses/permission-losses.js';
-import type { Loss } from '../queues/loss.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { checkUserAndVhost, deletePermission } from '../api/permissions.ts';
+import { isFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { permissionLosses } from '../losses/permission-losses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ClearPermissions extends BaseCommand<typeof ClearPermissions> {
   static override readonly section = 'access_control';

@@ -1,10 +1,10 @@
-import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.js';
-import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { checkUserAndVhost, deleteTopicPermissions } from '../api/permissions.ts';
+import { isFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ClearTopicPermissions extends BaseCommand<typeof ClearTopicPermissions> {
   static override readonly section = 'access_control';

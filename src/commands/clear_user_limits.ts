@@ -1,11 +1,11 @@
-import { deleteUserLimit, listUserLimits } from '../api/limits.js';
-import { mapNotFound, noSuchUser } from '../api/refusals.js';
-import { getUser } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { deleteUserLimit, listUserLimits } from '../api/limits.ts';
+import { mapNotFound, noSuchUser } from '../api/refusals.ts';
+import { getUser } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ClearUserLimits extends BaseCommand<typeof ClearUserLimits> {
   static override readonly section = 'user_management';

@@ -1,10 +1,10 @@
-import { deleteVhostLimits } from '../api/limits.js';
-import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { NothingToRemove } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { deleteVhostLimits } from '../api/limits.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { NothingToRemove } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ClearVhostLimits extends BaseCommand<typeof ClearVhostLimits> {
   static override readonly section = 'virtual_hosts';

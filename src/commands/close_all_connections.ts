@@ -1,14 +1,14 @@
-import { listClientConnections } from '../api/connections.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, integer, milliseconds, overriddenBy, text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { okValue } from '../cli/printing/ok-value.js';
-import { DataError, NotOverHttp, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { closeConnections } from '../lists/client-connections.js';
-import { closingLosses } from '../losses/closing-losses.js';
-import type { Loss } from '../queues/loss.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { listClientConnections } from '../api/connections.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, integer, milliseconds, overriddenBy, text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
+import { DataError, NotOverHttp, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { closeConnections } from '../lists/client-connections.ts';
+import { closingLosses } from '../losses/closing-losses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class CloseAllConnections extends BaseCommand<typeof CloseAllConnections> {
   static override readonly section = 'operations';

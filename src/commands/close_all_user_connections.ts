@@ -1,14 +1,14 @@
-import { inVhost, listUserConnections } from '../api/connections.js';
-import { mapNotFound } from '../api/refusals.js';
-import { checkVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { narrowingVhost, text } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { NotOverHttp } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { closeConnections } from '../lists/client-connections.js';
-import { closingLosses } from '../losses/closing-losses.js';
-import type { Loss } from '../queues/loss.js';
+import { inVhost, listUserConnections } from '../api/connections.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { checkVhost } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { narrowingVhost, text } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { NotOverHttp } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { closeConnections } from '../lists/client-connections.ts';
+import { closingLosses } from '../losses/closing-losses.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class CloseAllUserConnections extends BaseCommand<typeof CloseAllUserConnections> {
   static override readonly section = 'operations';

@@ -1,12 +1,12 @@
-import { checkCloseReason } from '../api/connections.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { connectionCloser } from '../cluster/connection-closer.js';
-import { NothingToRemove, NotOverHttp } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { closingLosses } from '../losses/closing-losses.js';
-import type { Loss } from '../queues/loss.js';
+import { checkCloseReason } from '../api/connections.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { connectionCloser } from '../cluster/connection-closer.ts';
+import { NothingToRemove, NotOverHttp } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { closingLosses } from '../losses/closing-losses.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class CloseConnection extends BaseCommand<typeof CloseConnection> {
   static override readonly section = 'operations';

@@ -1,8 +1,8 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { PartlyOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { gatherClusterStatus } from '../status/cluster-status.js';
-import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../status/cluster-status-format.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { PartlyOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { gatherClusterStatus } from '../status/cluster-status.ts';
+import { clusterStatusJson, clusterStatusTerm, clusterStatusText } from '../status/cluster-status-format.ts';
 
 export default class ClusterStatus extends BaseCommand<typeof ClusterStatus> {
   static override readonly section = 'cluster_management';

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class CommandLineArguments extends NodeToolCommand<typeof CommandLineArguments> {
   static override readonly section = 'configuration';

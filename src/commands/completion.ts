@@ -1,8 +1,8 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { argument } from '../cli/flags/input.js';
-import { tools } from '../cli/process/program.js';
-import { UsageError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { argument } from '../cli/flags/input.ts';
+import { tools } from '../cli/process/program.ts';
+import { UsageError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export const shells = ['bash', 'zsh', 'fish', 'powershell'] as const;
 

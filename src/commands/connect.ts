@@ -1,20 +1,20 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { flag, option, optional, rabbitctlOnly, takes, text } from '../cli/flags/input.js';
-import { commandOption } from '../cli/flags/rolling.js';
-import { reachReport } from '../cluster/connect-report.js';
-import { addMembers, type Login, logIn, nameFromUrl, tryMembers, type WithEntry } from '../cluster/first-contact.js';
-import { isLoopback, splitUrl } from '../config/addresses.js';
-import { configPath } from '../config/config-file.js';
-import { EditableConfig } from '../config/editable-config.js';
-import { overridingVariable, readVariable } from '../config/flags-and-env.js';
-import { definedKeys, describeEntry, saveEntry } from '../config/new-entry.js';
-import { type CliError, DataError, UsageError } from '../errors.js';
-import { folded } from '../format/prose.js';
-import { type Result, value } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import { commandHere, lines } from '../text/advice.js';
-import { nearest } from '../text/nearest.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { flag, option, optional, rabbitctlOnly, takes, text } from '../cli/flags/input.ts';
+import { commandOption } from '../cli/flags/rolling.ts';
+import { reachReport } from '../cluster/connect-report.ts';
+import { addMembers, type Login, logIn, nameFromUrl, tryMembers, type WithEntry } from '../cluster/first-contact.ts';
+import { isLoopback, splitUrl } from '../config/addresses.ts';
+import { configPath } from '../config/config-file.ts';
+import { EditableConfig } from '../config/editable-config.ts';
+import { overridingVariable, readVariable } from '../config/flags-and-env.ts';
+import { definedKeys, describeEntry, saveEntry } from '../config/new-entry.ts';
+import { type CliError, DataError, UsageError } from '../errors.ts';
+import { folded } from '../format/prose.ts';
+import { type Result, value } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import { commandHere, lines } from '../text/advice.ts';
+import { nearest } from '../text/nearest.ts';
 
 export default class Connect extends BaseCommand<typeof Connect> {
   static override readonly section = 'help';

@@ -1,5 +1,5 @@
-import { type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
 
 export default class ConsistentHashExchangeRingState extends NodeToolCommand<typeof ConsistentHashExchangeRingState> {
   static override readonly section = 'plugin';

@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { option, seconds } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { option, seconds } from '../cli/flags/input.ts';
 
 export default class ConsumeEventStream extends NodeToolCommand<typeof ConsumeEventStream> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class CoordinatorStatus extends NodeToolCommand<typeof CoordinatorStatus> {
   static override readonly section = 'observability_and_health_checks';

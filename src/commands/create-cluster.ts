@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.js';
-import { flag, oneOf, option, rabbitctlOnly, versionOption } from '../cli/flags/input.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.ts';
+import { flag, oneOf, option, rabbitctlOnly, versionOption } from '../cli/flags/input.ts';
 import {
   clusterArguments,
   customCommandFlags,
@@ -9,12 +9,12 @@ import {
   runFlags,
   syncCookie,
   timeoutFlag,
-} from '../cli/flags/operations.js';
-import { FileError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { runCreateCluster } from '../operations/create-cluster/entry.js';
-import { createClusterSpec } from '../operations/create-cluster/spec.js';
-import { validateNodeInput } from '../runs/options/node-arguments.js';
+} from '../cli/flags/operations.ts';
+import { FileError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { runCreateCluster } from '../operations/create-cluster/entry.ts';
+import { createClusterSpec } from '../operations/create-cluster/spec.ts';
+import { validateNodeInput } from '../runs/options/node-arguments.ts';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override readonly section = 'whole_cluster';

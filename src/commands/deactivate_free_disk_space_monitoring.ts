@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { option } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { option } from '../cli/flags/input.ts';
 
 export default class DeactivateFreeDiskSpaceMonitoring extends NodeToolCommand<
   typeof DeactivateFreeDiskSpaceMonitoring

@@ -1,15 +1,15 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { oneOf, option, vhost, withDefault } from '../cli/flags/input.js';
-import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { checkNewName, count, jsonOption } from '../cli/flags/topology.js';
-import type { Result } from '../format/result.js';
-import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.js';
-import { shardName } from '../queues/shards.js';
-import { parseNamedAction } from '../runs/options/named-action.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation, withArguments } from '../runs/runner/dispatch.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { oneOf, option, vhost, withDefault } from '../cli/flags/input.ts';
+import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { checkNewName, count, jsonOption } from '../cli/flags/topology.ts';
+import type { Result } from '../format/result.ts';
+import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.ts';
+import { shardName } from '../queues/shards.ts';
+import { parseNamedAction } from '../runs/options/named-action.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { operation, withArguments } from '../runs/runner/dispatch.ts';
 
 export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShardedQueue> {
   static override readonly section = 'whole_cluster';

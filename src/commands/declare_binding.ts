@@ -1,11 +1,11 @@
-import { parseObjectArgument } from '../api/json.js';
-import { bind } from '../api/topology.js';
-import { mapMissingObject } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.js';
-import { DataError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { parseObjectArgument } from '../api/json.ts';
+import { bind } from '../api/topology.ts';
+import { mapMissingObject } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { bindingFlags, requireSourceAndDestination } from '../cli/flags/topology.ts';
+import { DataError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class DeclareBinding extends BaseCommand<typeof DeclareBinding> {
   static override readonly section = 'queues_and_messages';

@@ -1,10 +1,10 @@
-import { parseObjectArgument } from '../api/json.js';
-import { declareExchange } from '../api/topology.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, option, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { checkNewName, declareFlags } from '../cli/flags/topology.js';
-import { nothing, type Result } from '../format/result.js';
+import { parseObjectArgument } from '../api/json.ts';
+import { declareExchange } from '../api/topology.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, option, rabbitctlOnly, text, vhost } from '../cli/flags/input.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { checkNewName, declareFlags } from '../cli/flags/topology.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class DeclareExchange extends BaseCommand<typeof DeclareExchange> {
   static override readonly section = 'queues_and_messages';

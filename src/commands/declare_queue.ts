@@ -1,17 +1,17 @@
-import { parseObjectArgument } from '../api/json.js';
-import { declareQueue, sameArguments } from '../api/topology.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.js';
-import { ifNotExists } from '../cli/flags/scripts.js';
-import { checkNewName, declareFlags } from '../cli/flags/topology.js';
-import { AlreadyExists, asUnknown, DataError, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { declareQuorumCommand } from '../queues/mirroring.js';
-import { typeOfQueue } from '../queues/quorum/convert.js';
-import type { Settings } from '../queues/quorum/settings.js';
-import { changeQueueCommand, intendedArgument, knownArguments, refusedArgument } from '../queues/rules/arguments.js';
-import { getDefinition } from '../queues/rules/delivery-limit.js';
-import { isSupported, unsupportedText } from '../versions/capabilities.js';
+import { parseObjectArgument } from '../api/json.ts';
+import { declareQueue, sameArguments } from '../api/topology.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { oneOf, rabbitctlOnly, text, vhost, withDefault } from '../cli/flags/input.ts';
+import { ifNotExists } from '../cli/flags/scripts.ts';
+import { checkNewName, declareFlags } from '../cli/flags/topology.ts';
+import { AlreadyExists, asUnknown, DataError, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { declareQuorumCommand } from '../queues/mirroring.ts';
+import { typeOfQueue } from '../queues/quorum/convert.ts';
+import type { Settings } from '../queues/quorum/settings.ts';
+import { changeQueueCommand, intendedArgument, knownArguments, refusedArgument } from '../queues/rules/arguments.ts';
+import { getDefinition } from '../queues/rules/delivery-limit.ts';
+import { isSupported, unsupportedText } from '../versions/capabilities.ts';
 
 const types = oneOf(
   "queue type; defaults to the virtual host's default type",

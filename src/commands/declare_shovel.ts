@@ -1,8 +1,8 @@
-import { getParameter } from '../api/parameters.js';
-import { getCurrentUser } from '../api/users.js';
-import { declareLink } from '../changes/links.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, option, parsedOption, text } from '../cli/flags/input.js';
+import { getParameter } from '../api/parameters.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { declareLink } from '../changes/links.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, option, parsedOption, text } from '../cli/flags/input.ts';
 import {
   checkLinkFlags,
   checkLogin,
@@ -12,15 +12,15 @@ import {
   passwordFileOption,
   uriOption,
   urisWithPasswords,
-} from '../cli/flags/links.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { checkNewName } from '../cli/flags/topology.js';
-import { AlreadyExists, DataError, NotPermitted, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
-import { shovelLosses } from '../queues/rules/shovel-losses.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../cli/flags/links.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { checkNewName } from '../cli/flags/topology.ts';
+import { AlreadyExists, DataError, NotPermitted, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
+import { shovelLosses } from '../queues/rules/shovel-losses.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
   static override readonly section = 'parameters';

@@ -1,6 +1,6 @@
-import { declareLink, updateUpstream } from '../changes/links.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { duration, flag, oneOf, option, text } from '../cli/flags/input.js';
+import { declareLink, updateUpstream } from '../changes/links.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { duration, flag, oneOf, option, text } from '../cli/flags/input.ts';
 import {
   checkLinkFlags,
   checkLogin,
@@ -10,11 +10,11 @@ import {
   passwordFileOption,
   uriOption,
   urisWithPasswords,
-} from '../cli/flags/links.js';
-import { checkNewName, count } from '../cli/flags/topology.js';
-import { UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { commandToType } from '../text/advice.js';
+} from '../cli/flags/links.ts';
+import { checkNewName, count } from '../cli/flags/topology.ts';
+import { UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { commandToType } from '../text/advice.ts';
 
 export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream> {
   static override readonly section = 'parameters';

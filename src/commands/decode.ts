@@ -1,7 +1,7 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { okValue } from '../cli/printing/ok-value.js';
-import { decryptTerm } from '../encryption/ciphers.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
+import { decryptTerm } from '../encryption/ciphers.ts';
 import {
   bannerVersion,
   checkEncryptionFlags,
@@ -9,10 +9,10 @@ import {
   extractCiphertext,
   passphrase,
   resolveEncryption,
-} from '../encryption/encryption-input.js';
-import { printErlang } from '../format/erlang/print.js';
-import type { Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../encryption/encryption-input.ts';
+import { printErlang } from '../format/erlang/print.ts';
+import type { Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class Decode extends BaseCommand<typeof Decode> {
   static override readonly section = 'configuration';

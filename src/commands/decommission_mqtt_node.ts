@@ -1,5 +1,5 @@
-import { type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
 
 export default class DecommissionMqttNode extends NodeToolCommand<typeof DecommissionMqttNode> {
   static override readonly section = 'plugin';

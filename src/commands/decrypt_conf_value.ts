@@ -1,7 +1,7 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { okValue } from '../cli/printing/ok-value.js';
-import { decryptTerm } from '../encryption/ciphers.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
+import { decryptTerm } from '../encryption/ciphers.ts';
 import {
   checkEncryptionFlags,
   encryptionFlags,
@@ -9,8 +9,8 @@ import {
   formatPlaintext,
   passphrase,
   resolveEncryption,
-} from '../encryption/encryption-input.js';
-import type { Result } from '../format/result.js';
+} from '../encryption/encryption-input.ts';
+import type { Result } from '../format/result.ts';
 
 export default class DecryptConfValue extends BaseCommand<typeof DecryptConfValue> {
   static override readonly section = 'configuration';

@@ -1,13 +1,13 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { naming, vhost } from '../cli/flags/input.js';
-import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import type { Result } from '../format/result.js';
-import { deleteShardedQueueSpec } from '../operations/sharded-queue/spec.js';
-import { parseNamedAction } from '../runs/options/named-action.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation, withArguments } from '../runs/runner/dispatch.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { naming, vhost } from '../cli/flags/input.ts';
+import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import type { Result } from '../format/result.ts';
+import { deleteShardedQueueSpec } from '../operations/sharded-queue/spec.ts';
+import { parseNamedAction } from '../runs/options/named-action.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { operation, withArguments } from '../runs/runner/dispatch.ts';
 
 export default class DeleteShardedQueue extends BaseCommand<typeof DeleteShardedQueue> {
   static override readonly section = 'whole_cluster';

@@ -1,5 +1,5 @@
-import { parseObjectArgument, printJson } from '../api/json.js';
-import { emptyIfNotFound, isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
+import { parseObjectArgument, printJson } from '../api/json.ts';
+import { emptyIfNotFound, isFound, mapNotFound, noSuchVhost } from '../api/refusals.ts';
 import {
   type Binding,
   type BindingEnds,
@@ -7,22 +7,22 @@ import {
   listBindings,
   sameArguments,
   unbind,
-} from '../api/topology.js';
-import { changeMatches, type Match } from '../changes/change-matches.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { rabbitctlOnly, withDefault } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+} from '../api/topology.ts';
+import { changeMatches, type Match } from '../changes/change-matches.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { rabbitctlOnly, withDefault } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
 import {
   bindingFlags,
   idempotently,
   pattern,
   refuseDefaultExchange,
   requireSourceAndDestination,
-} from '../cli/flags/topology.js';
-import { warnIfClosed } from '../cluster/visibility.js';
-import { type DataError, NothingToRemove, UsageError } from '../errors.js';
-import { AmqpTable, type Properties } from '../format/erlang/term.js';
-import { nothing, type Result } from '../format/result.js';
+} from '../cli/flags/topology.ts';
+import { warnIfClosed } from '../cluster/visibility.ts';
+import { type DataError, NothingToRemove, UsageError } from '../errors.ts';
+import { AmqpTable, type Properties } from '../format/erlang/term.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
   static override readonly section = 'queues_and_messages';

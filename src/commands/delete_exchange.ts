@@ -1,15 +1,15 @@
-import { isFound, mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.js';
-import { whoAmI } from '../api/users.js';
-import { changeMatches, type Match } from '../changes/change-matches.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { naming, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { idempotently, pattern } from '../cli/flags/topology.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { warnIfClosed } from '../cluster/visibility.js';
-import { NothingToRemove, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { isFound, mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.ts';
+import { whoAmI } from '../api/users.ts';
+import { changeMatches, type Match } from '../changes/change-matches.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { naming, optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { idempotently, pattern } from '../cli/flags/topology.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { warnIfClosed } from '../cluster/visibility.ts';
+import { NothingToRemove, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
   static override readonly section = 'queues_and_messages';

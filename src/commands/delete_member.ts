@@ -1,11 +1,11 @@
-import { deleteMember } from '../api/queues.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { explainQuorumRefusal } from '../cluster/explain-errors.js';
-import { DataError, NotOverHttp } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { deleteMember } from '../api/queues.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { explainQuorumRefusal } from '../cluster/explain-errors.ts';
+import { DataError, NotOverHttp } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class DeleteMember extends BaseCommand<typeof DeleteMember> {
   static override readonly section = 'replication';

@@ -1,14 +1,14 @@
-import { LoginRefused } from '../api/errors.js';
-import { listShovels } from '../api/links.js';
-import { deleteParameter } from '../api/parameters.js';
-import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.js';
-import { noOutput, nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { LoginRefused } from '../api/errors.ts';
+import { listShovels } from '../api/links.ts';
+import { deleteParameter } from '../api/parameters.ts';
+import { isFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.ts';
+import { CheckFailed, NotOverHttp, NotPermitted } from '../errors.ts';
+import { noOutput, nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class DeleteShovel extends BaseCommand<typeof DeleteShovel> {
   static override readonly section = 'plugin';

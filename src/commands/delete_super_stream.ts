@@ -1,6 +1,6 @@
-import { type Needs, NodeToolCommand } from '../cli/base-command.js';
-import { naming, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.ts';
+import { naming, text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
 
 export default class DeleteSuperStream extends NodeToolCommand<typeof DeleteSuperStream> {
   static override readonly section = 'plugin';

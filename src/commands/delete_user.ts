@@ -1,12 +1,12 @@
-import { deleteUser, isProtectedUser } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { NoSuchUser, NotFound, NotOverHttp } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { closingLosses } from '../losses/closing-losses.js';
-import type { Loss } from '../queues/loss.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { deleteUser, isProtectedUser } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { NoSuchUser, NotFound, NotOverHttp } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { closingLosses } from '../losses/closing-losses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class DeleteUser extends BaseCommand<typeof DeleteUser> {
   static override readonly section = 'user_management';

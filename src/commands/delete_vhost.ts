@@ -1,20 +1,20 @@
-import { ApiRefused } from '../api/errors.js';
-import { mapNotFound, noSuchVhost, unlessNotFound } from '../api/refusals.js';
-import { asRecord } from '../api/shapes.js';
-import { deleteVhost, listVhosts } from '../api/vhosts.js';
-import { changeMatches, Kept, type Match, requireNameOrPattern, skipped } from '../changes/change-matches.js';
-import { countQueues } from '../changes/matching-queues.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { pattern } from '../cli/flags/topology.js';
-import { DataError, NotFound } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { nothing, type Result } from '../format/result.js';
-import { leftBehindByNode, namedMessages } from '../losses/deletion-losses.js';
-import type { Loss } from '../queues/loss.js';
-import { messagesText } from '../queues/message-counts.js';
-import { copiesLeftBehind } from '../queues/missing-replicas.js';
+import { ApiRefused } from '../api/errors.ts';
+import { mapNotFound, noSuchVhost, unlessNotFound } from '../api/refusals.ts';
+import { asRecord } from '../api/shapes.ts';
+import { deleteVhost, listVhosts } from '../api/vhosts.ts';
+import { changeMatches, Kept, type Match, requireNameOrPattern, skipped } from '../changes/change-matches.ts';
+import { countQueues } from '../changes/matching-queues.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { pattern } from '../cli/flags/topology.ts';
+import { DataError, NotFound } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { leftBehindByNode, namedMessages } from '../losses/deletion-losses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { messagesText } from '../queues/message-counts.ts';
+import { copiesLeftBehind } from '../queues/missing-replicas.ts';
 
 export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
   static override readonly section = 'virtual_hosts';

@@ -1,13 +1,13 @@
-import type { Queue } from '../api/queues.js';
-import { noSuchVhost } from '../api/refusals.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { visibleVhosts } from '../cluster/visibility.js';
-import { DataError } from '../errors.js';
-import type { Term } from '../format/erlang/term.js';
-import { type Result, type Sink, value } from '../format/result.js';
-import { currentConsumers } from '../lists/unseen-consumers.js';
-import { commandToType } from '../text/advice.js';
+import type { Queue } from '../api/queues.ts';
+import { noSuchVhost } from '../api/refusals.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { visibleVhosts } from '../cluster/visibility.ts';
+import { DataError } from '../errors.ts';
+import type { Term } from '../format/erlang/term.ts';
+import { type Result, type Sink, value } from '../format/result.ts';
+import { currentConsumers } from '../lists/unseen-consumers.ts';
+import { commandToType } from '../text/advice.ts';
 
 export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   static override readonly section = 'queues_and_messages';
@@ -28,7 +28,7 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   async run(): Promise<Result> {
     const { cluster, settings, args, flags, outputFormat, colour, reportGap } = this.context;
     const countConsumers = async (queue: Queue) => (await currentConsumers(this.context, [queue]))?.[0];
-    const { describeQueue } = await import('../describe/queue.js');
+    const { describeQueue } = await import('../describe/queue.ts');
     const queue = await describeQueue({ cluster, settings, reportGap, countConsumers }, flags.vhost, args.queue);
     if (queue === undefined) {
       if (!(await visibleVhosts(cluster.api)).includes(flags.vhost)) throw noSuchVhost(flags.vhost)();
@@ -38,7 +38,7 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
       });
     }
     if (outputFormat !== 'text') return value(queue as unknown as Term);
-    const screen = (await import('../describe/queue-text.js')).queueText(queue, colour.stdout);
+    const screen = (await import('../describe/queue-text.ts')).queueText(queue, colour.stdout);
     const start = async (sink: Sink) => {
       await sink('stdout', Buffer.from(screen));
       return 0;

@@ -1,22 +1,22 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ObjectKind } from '../api/definitions.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { runParameters } from '../cluster/stored-runs/lock-record.js';
+import type { ObjectKind } from '../api/definitions.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { runParameters } from '../cluster/stored-runs/lock-record.ts';
 import {
   type CompareOptions,
   compareUntilAborted,
   differencesJson,
   differencesText,
-} from '../definitions/differences.js';
-import { permissionKinds } from '../definitions/document.js';
-import { jsonPieces, writePieces } from '../definitions/lazy-list.js';
-import { isMadeAtBoot, ownObjectsAmong } from '../definitions/own-objects.js';
-import { placeForComparison } from '../definitions/placement.js';
+} from '../definitions/differences.ts';
+import { permissionKinds } from '../definitions/document.ts';
+import { jsonPieces, writePieces } from '../definitions/lazy-list.ts';
+import { isMadeAtBoot, ownObjectsAmong } from '../definitions/own-objects.ts';
+import { placeForComparison } from '../definitions/placement.ts';
 import {
   type DefinitionsFile,
   type DefinitionsSource,
@@ -27,11 +27,11 @@ import {
   refuseMisspelt,
   requireDefinitions,
   unknownNameWarnings,
-} from '../definitions/read-definitions.js';
-import { concernsVhost, declares } from '../definitions/vhost-scope.js';
-import { DataError, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { readingFile } from '../system/file-error.js';
+} from '../definitions/read-definitions.ts';
+import { concernsVhost, declares } from '../definitions/vhost-scope.ts';
+import { DataError, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { readingFile } from '../system/file-error.ts';
 
 const kinds: Readonly<Record<ObjectKind, true>> = {
   users: true,

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class DisableAuthAttemptSourceTracking extends NodeToolCommand<typeof DisableAuthAttemptSourceTracking> {
   static override readonly section = 'configuration';

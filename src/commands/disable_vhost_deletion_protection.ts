@@ -1,10 +1,10 @@
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { protectVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { protectVhost } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class DisableVhostDeletionProtection extends BaseCommand<typeof DisableVhostDeletionProtection> {
   static override readonly section = 'virtual_hosts';

@@ -1,6 +1,6 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { words } from '../cli/flags/input.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { words } from '../cli/flags/input.ts';
+import type { Result } from '../format/result.ts';
 
 export default class Doctor extends BaseCommand<typeof Doctor> {
   static override readonly section = 'whole_cluster';
@@ -26,8 +26,8 @@ export default class Doctor extends BaseCommand<typeof Doctor> {
   // Loads the implementation lazily.
   async run(): Promise<Result> {
     const [{ runDoctor }, { findSymptoms }] = await Promise.all([
-      import('../doctor/run-doctor.js'),
-      import('../health/run-health.js'),
+      import('../doctor/run-doctor.ts'),
+      import('../health/run-health.ts'),
     ]);
     return runDoctor(this.context, () => findSymptoms(this.context));
   }

@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
 
 export default class Drain extends NodeToolCommand<typeof Drain> {
   static override readonly section = 'upgrade';
@@ -13,6 +13,6 @@ export default class Drain extends NodeToolCommand<typeof Drain> {
   static override examples = ['rabbitctl -n rabbit@mq1 drain'];
 
   override async sideEffects() {
-    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'drain');
+    return (await import('../losses/stop-side-effects.ts')).stopSideEffects(this.context, 'drain');
   }
 }

@@ -1,13 +1,13 @@
-import type { Dump } from '../amqp/dump.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
-import { amqpUrl } from '../cli/flags/queues.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { UsageError } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { type Result, value } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
+import type { Dump } from '../amqp/dump.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { flag, integer, option, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.ts';
+import { amqpUrl } from '../cli/flags/queues.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { UsageError } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { type Result, value } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   static override readonly section = 'queues_and_messages';
@@ -56,7 +56,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
 
   override async sideEffects(): Promise<readonly Loss[]> {
     const { vhost, limit, remove: removes, 'allow-inexact': allowsInexact } = this.flags;
-    const { dumpLosses } = await import('../amqp/dump-losses.js');
+    const { dumpLosses } = await import('../amqp/dump-losses.ts');
     return dumpLosses(this.cluster, { vhost, queue: this.args.queue, removes, limit, allowsInexact });
   }
 
@@ -66,7 +66,7 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     const [queue, file] = [args.queue, this.#file];
     const options = { removes: flags.remove, allowsInexact: flags['allow-inexact'], amqpUrl: flags['amqp-url'] };
     const isQuiet = flags.quiet || flags.silent || outputFormat !== 'text';
-    const { Dump } = await import('../amqp/dump.js');
+    const { Dump } = await import('../amqp/dump.ts');
     const dump = new Dump({ vhost, queue, file, limit, offset, isQuiet, ...options }, this.context);
     if (file === undefined) return { kind: 'bytes', chunks: this.#toStdout(dump) };
     // With a file, it yields nothing.

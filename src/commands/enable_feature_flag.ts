@@ -1,11 +1,11 @@
-import { enableFeatureFlag, type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { combineFailures, fallbackReason } from '../cli/fallback/node-tool.js';
-import { flag, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import { CheckFailed, DataError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { enableFeatureFlag, type FeatureFlag, listFeatureFlags } from '../api/feature-flags.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { combineFailures, fallbackReason } from '../cli/fallback/node-tool.ts';
+import { flag, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import { withPartialProgress } from '../cluster/explain-errors.ts';
+import { CheckFailed, DataError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureFlag> {
   static override readonly section = 'feature_flags';
@@ -45,7 +45,7 @@ export default class EnableFeatureFlag extends BaseCommand<typeof EnableFeatureF
         exitCode: 64,
       });
     }
-    const { guardFlag } = await import('../health/guard-flag.js');
+    const { guardFlag } = await import('../health/guard-flag.ts');
     const request = { name, optIn, allowsRetainedLoss: flags['allow-retained-loss'] };
     const guardFallback = async (error: unknown): Promise<never> => {
       // The node tool, which answers instead of HTTP, has no such guard.

@@ -1,15 +1,15 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, text } from '../cli/flags/input.js';
-import { okValue } from '../cli/printing/ok-value.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, text } from '../cli/flags/input.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
 import {
   bannerVersion,
   checkEncryptInput,
   encryptArgument,
   encryptionFlags,
   passphrase,
-} from '../encryption/encryption-input.js';
-import type { Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../encryption/encryption-input.ts';
+import type { Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class Encode extends BaseCommand<typeof Encode> {
   static override readonly section = 'configuration';

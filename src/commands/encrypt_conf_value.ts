@@ -1,8 +1,8 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, text } from '../cli/flags/input.js';
-import { okValue } from '../cli/printing/ok-value.js';
-import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../encryption/encryption-input.js';
-import type { Result } from '../format/result.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, text } from '../cli/flags/input.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
+import { checkEncryptInput, encryptArgument, encryptionFlags, passphrase } from '../encryption/encryption-input.ts';
+import type { Result } from '../format/result.ts';
 
 export default class EncryptConfValue extends BaseCommand<typeof EncryptConfValue> {
   static override readonly section = 'configuration';

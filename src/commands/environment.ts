@@ -1,10 +1,10 @@
-import { getEffectiveConfiguration } from '../api/nodes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { NotFound, NotOverHttp, PartlyOverHttp } from '../errors.js';
-import { parseErlang } from '../format/erlang/parse.js';
-import { charlistsAsText } from '../format/json-value.js';
-import { type Result, value } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { getEffectiveConfiguration } from '../api/nodes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { NotFound, NotOverHttp, PartlyOverHttp } from '../errors.ts';
+import { parseErlang } from '../format/erlang/parse.ts';
+import { charlistsAsText } from '../format/json-value.ts';
+import { type Result, value } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class Environment extends BaseCommand<typeof Environment> {
   static override readonly section = 'configuration';

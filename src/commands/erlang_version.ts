@@ -1,9 +1,9 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { getOverview } from '../api/overview.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
-import { NotOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getOverview } from '../api/overview.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
+import { NotOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class ErlangVersion extends BaseCommand<typeof ErlangVersion> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,10 +1,10 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { requestedFormatter } from '../cli/flags/global.js';
-import { boundVhost, optional, text, words } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { readText } from '../text/text-lines.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { requestedFormatter } from '../cli/flags/global.ts';
+import { boundVhost, optional, text, words } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { readText } from '../text/text-lines.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class Eval extends NodeToolCommand<typeof Eval> {
   static override readonly section = 'operations';

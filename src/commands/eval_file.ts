@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { boundVhost, text } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { boundVhost, text } from '../cli/flags/input.ts';
 
 export default class EvalFile extends NodeToolCommand<typeof EvalFile> {
   static override readonly section = 'operations';

@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { boundVhost, flag, text } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { boundVhost, flag, text } from '../cli/flags/input.ts';
 
 export default class Exec extends NodeToolCommand<typeof Exec> {
   static override readonly section = 'operations';

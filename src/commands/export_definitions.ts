@@ -1,15 +1,15 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { exportDefinitions } from '../api/definitions.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.js';
-import { selectionFlags, someOf } from '../cli/flags/queues.js';
-import { invokedTool } from '../cli/process/program.js';
-import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../definitions/definitions-file.js';
-import type { Transformation } from '../definitions/transform.js';
-import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { plainVersion } from '../text/quantities.js';
+import { exportDefinitions } from '../api/definitions.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption, text } from '../cli/flags/input.ts';
+import { selectionFlags, someOf } from '../cli/flags/queues.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import { decodeBase64Output, redirectToFile, writeFileAtomically } from '../definitions/definitions-file.ts';
+import type { Transformation } from '../definitions/transform.ts';
+import { DataError, NotOverHttp, Unavailable, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { plainVersion } from '../text/quantities.ts';
 
 const transformations: readonly Transformation[] = [
   'convert_to_quorum_queues',
@@ -122,13 +122,13 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
     if (flags.format === 'erlang') throw new NotOverHttp('HTTP exports JSON only');
     let chunks = exportDefinitions(cluster.api, undefined, { signal });
     if (flags['boot-file'] !== undefined) {
-      const { correctedBootFile } = await import('../definitions/boot/correct.js');
+      const { correctedBootFile } = await import('../definitions/boot/correct.ts');
       chunks = correctedBootFile(cluster, await cluster.target(), flags['boot-file'], {
         targetVersion: flags['target-version'],
         queueTypes: new Map(flags['default-queue-type']),
       });
     } else if ((flags.transform ?? this.#vhost) !== undefined) {
-      const { transformExport } = await import('../definitions/transform.js');
+      const { transformExport } = await import('../definitions/transform.ts');
       chunks = transformExport(chunks, {
         names: flags.transform ?? [],
         vhost: this.#vhost,
@@ -138,7 +138,7 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
       });
     }
     chunks = notingVoidValues(chunks, note);
-    if (flags.sorted) chunks = (await import('../definitions/sorted-export.js')).sortedExport(chunks);
+    if (flags.sorted) chunks = (await import('../definitions/sorted-export.ts')).sortedExport(chunks);
     if (args.file === '-') return { kind: 'bytes', chunks };
     await writeFileAtomically(args.file, chunks);
     return nothing;

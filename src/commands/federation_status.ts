@@ -1,14 +1,14 @@
-import { type FederationLink, formatLastChanged, listFederationLinks } from '../api/links.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
-import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.js';
-import { NotOverHttp } from '../errors.js';
-import { parseErlang } from '../format/erlang/parse.js';
-import { printErlang } from '../format/erlang/print.js';
-import { Atom, Dictionary, type Properties, type Term } from '../format/erlang/term.js';
-import { type Result, value } from '../format/result.js';
-import { mapsAreSorted, mapsAsRows } from '../lists/rows-over-http.js';
+import { type FederationLink, formatLastChanged, listFederationLinks } from '../api/links.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.ts';
+import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.ts';
+import { NotOverHttp } from '../errors.ts';
+import { parseErlang } from '../format/erlang/parse.ts';
+import { printErlang } from '../format/erlang/print.ts';
+import { Atom, Dictionary, type Properties, type Term } from '../format/erlang/term.ts';
+import { type Result, value } from '../format/result.ts';
+import { mapsAreSorted, mapsAsRows } from '../lists/rows-over-http.ts';
 
 export default class FederationStatus extends BaseCommand<typeof FederationStatus> {
   static override readonly section = 'plugin';

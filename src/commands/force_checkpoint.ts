@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, option } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag, option } from '../cli/flags/input.ts';
 
 export default class ForceCheckpoint extends NodeToolCommand<typeof ForceCheckpoint> {
   static override readonly section = 'replication';

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class ForceGc extends NodeToolCommand<typeof ForceGc> {
   static override readonly section = 'operations';

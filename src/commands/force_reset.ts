@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class ForceReset extends NodeToolCommand<typeof ForceReset> {
   static override readonly section = 'cluster_management';

@@ -1,11 +1,11 @@
-import { explainName, findRemainingMember, forgettingLosses } from '../changes/forget-node.js';
-import { NodeToolCommand } from '../cli/base-command.js';
-import { leavesNodeOpen } from '../cli/connecting/connect.js';
-import { withFailureHint } from '../cli/fallback/node-tool.js';
-import { flag, text } from '../cli/flags/input.js';
-import { allowMessageLoss, ifExists } from '../cli/flags/scripts.js';
-import { invokedTool } from '../cli/process/program.js';
-import { nothing, type Result } from '../format/result.js';
+import { explainName, findRemainingMember, forgettingLosses } from '../changes/forget-node.ts';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { leavesNodeOpen } from '../cli/connecting/connect.ts';
+import { withFailureHint } from '../cli/fallback/node-tool.ts';
+import { flag, text } from '../cli/flags/input.ts';
+import { allowMessageLoss, ifExists } from '../cli/flags/scripts.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ForgetClusterNode extends NodeToolCommand<typeof ForgetClusterNode> {
   static override readonly section = 'cluster_management';

@@ -1,19 +1,19 @@
 import { isUtf8 } from 'node:buffer';
-import { bodyOf, isLastDelivery, putBack } from '../amqp/put-back.js';
-import { mayUseDefaultExchange } from '../amqp/way-in.js';
-import { ackModes, getMessages, type Message } from '../api/messages.js';
-import { mapMissingObject } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.js';
-import { AmqpTable, type Properties } from '../format/erlang/term.js';
-import { counted } from '../format/prose.js';
-import type { Layout, Result, Rows } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
-import { findDeliveryLimit } from '../queues/rules/delivery-limit.js';
-import { countLastDeliveries, requeueLosses } from '../queues/rules/last-delivery.js';
-import { commandToType, lines } from '../text/advice.js';
+import { bodyOf, isLastDelivery, putBack } from '../amqp/put-back.ts';
+import { mayUseDefaultExchange } from '../amqp/way-in.ts';
+import { ackModes, getMessages, type Message } from '../api/messages.ts';
+import { mapMissingObject } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { byteSize, integer, oneOf, rabbitctlOnly, text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { CliError, DataError, TimedOut, Unavailable, UsageError } from '../errors.ts';
+import { AmqpTable, type Properties } from '../format/erlang/term.ts';
+import { counted } from '../format/prose.ts';
+import type { Layout, Result, Rows } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
+import { findDeliveryLimit } from '../queues/rules/delivery-limit.ts';
+import { countLastDeliveries, requeueLosses } from '../queues/rules/last-delivery.ts';
+import { commandToType, lines } from '../text/advice.ts';
 
 export default class GetMessages extends BaseCommand<typeof GetMessages> {
   static override readonly section = 'queues_and_messages';
@@ -89,7 +89,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
       throw Object.assign(error, { hint: [loss, error.hint].filter(Boolean).join('\n') });
     });
     const messages = limit === undefined ? fetched : fetched.map((message) => truncated(message, truncate));
-    const { messageBlocks } = await import('../describe/message-text.js');
+    const { messageBlocks } = await import('../describe/message-text.ts');
     // The terminal has the only copy of a message that was removed.
     const view = (_: unknown, layout: Layout) => messageBlocks(messages, removes || truncate !== undefined, layout);
     this.#warnOfCutAnswer(messages);

@@ -1,12 +1,12 @@
-import { growOnNode, noSuchMember } from '../api/queues.js';
-import { mapNotFound } from '../api/refusals.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
-import { flag, option, text } from '../cli/flags/input.js';
-import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
-import { NotOverHttp, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { growOnNode, noSuchMember } from '../api/queues.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.ts';
+import { flag, option, text } from '../cli/flags/input.ts';
+import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.ts';
+import { NotOverHttp, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class Grow extends BaseCommand<typeof Grow> {
   static override readonly section = 'cluster_management';

@@ -1,7 +1,7 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, option, text } from '../cli/flags/input.js';
-import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.js';
-import { UsageError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag, option, text } from '../cli/flags/input.ts';
+import { checkMembership, checkStrategy, membership } from '../cli/flags/queues.ts';
+import { UsageError } from '../errors.ts';
 
 export default class GrowToCount extends NodeToolCommand<typeof GrowToCount> {
   static override readonly section = 'cluster_management';

@@ -1,8 +1,8 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { option, optional, secret, text } from '../cli/flags/input.js';
-import { hashingAlgorithms, hashPassword } from '../definitions/password-hash.js';
-import { DataError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { option, optional, secret, text } from '../cli/flags/input.ts';
+import { hashingAlgorithms, hashPassword } from '../definitions/password-hash.ts';
+import { DataError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class HashPassword extends BaseCommand<typeof HashPassword> {
   static override readonly section = 'other';

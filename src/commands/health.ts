@@ -1,5 +1,5 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
 import {
   duration,
   flag,
@@ -12,8 +12,8 @@ import {
   takes,
   type Values,
   vhost,
-} from '../cli/flags/input.js';
-import { hasSwitch } from '../cli/parsing/parse.js';
+} from '../cli/flags/input.ts';
+import { hasSwitch } from '../cli/parsing/parse.ts';
 import {
   defaultText,
   findThresholdProblem,
@@ -23,10 +23,10 @@ import {
   thresholdNames,
   thresholdSyntax,
   thresholds,
-} from '../config/health-thresholds.js';
-import { CliError, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { likelyMeaning } from '../text/quantities.js';
+} from '../config/health-thresholds.ts';
+import { CliError, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { likelyMeaning } from '../text/quantities.ts';
 
 /** The options for named queues and repeated checks. */
 const monitorFlags = {
@@ -113,13 +113,13 @@ export default class Health extends BaseCommand<typeof Health> {
   override async failureOnStdout(error: unknown) {
     const flags = this.flags as typeof this.flags | undefined;
     if (!(error instanceof CliError) || !(flags?.nagios ?? hasSwitch(Health, this.argv, 'nagios'))) return undefined;
-    const { unknownLine } = await import('../health/report-text.js');
+    const { unknownLine } = await import('../health/report-text.ts');
     return { line: unknownLine(error.message, flags?.cluster), exitCode: 3 };
   }
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../health/run-health.js')).runHealth(this.context);
+    return (await import('../health/run-health.ts')).runHealth(this.context);
   }
 }
 

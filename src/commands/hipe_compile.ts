@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
 
 export default class HipeCompile extends NodeToolCommand<typeof HipeCompile> {
   static override readonly section = 'deprecated';

@@ -1,17 +1,17 @@
 import { existsSync } from 'node:fs';
-import { noSuchVhost } from '../api/refusals.js';
-import { policyLosses, unreadPolicies } from '../changes/policy-writes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { invokedTool } from '../cli/process/program.js';
-import { deserialiseError, openDefinitions } from '../definitions/definitions-file.js';
-import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.js';
-import { importLosses } from '../definitions/import-losses.js';
-import { explainFailedImport, verifyImport } from '../definitions/import-outcome.js';
-import { JsonSyntaxError } from '../definitions/json-scanner.js';
-import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.js';
-import { policyWritesOf } from '../definitions/policy-losses.js';
+import { noSuchVhost } from '../api/refusals.ts';
+import { policyLosses, unreadPolicies } from '../changes/policy-writes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, oneOf, option, optional, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import { deserialiseError, openDefinitions } from '../definitions/definitions-file.ts';
+import { checkBodyLimit, importOnNodeCommand, importWithoutGrants, tooLargeError } from '../definitions/import.ts';
+import { importLosses } from '../definitions/import-losses.ts';
+import { explainFailedImport, verifyImport } from '../definitions/import-outcome.ts';
+import { JsonSyntaxError } from '../definitions/json-scanner.ts';
+import { missingTargetVhost, type PlacedDefinitions, placeDefinitions } from '../definitions/placement.ts';
+import { policyWritesOf } from '../definitions/policy-losses.ts';
 import {
   type DefinitionsFile,
   describeOtherContent,
@@ -19,17 +19,17 @@ import {
   refuseMisspelt,
   requireDefinitions,
   unknownNameWarnings,
-} from '../definitions/read-definitions.js';
-import { describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.js';
-import { vhostPartOf } from '../definitions/vhost-export.js';
-import { DataError, NotFound, Unavailable, UsageError } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import type { Loss } from '../queues/loss.js';
-import { withQuorumQueueHint } from '../queues/mirroring.js';
-import { EncodingError } from '../text/text-input.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../definitions/read-definitions.ts';
+import { describeKeptQueueType, withoutLinks } from '../definitions/vhost-copy.ts';
+import { vhostPartOf } from '../definitions/vhost-export.ts';
+import { DataError, NotFound, Unavailable, UsageError } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import type { Loss } from '../queues/loss.ts';
+import { withQuorumQueueHint } from '../queues/mirroring.ts';
+import { EncodingError } from '../text/text-input.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ImportDefinitions extends BaseCommand<typeof ImportDefinitions> {
   static override readonly section = 'definitions';
@@ -95,7 +95,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     const file = isStdin(args.file) ? undefined : args.file;
     const { source, parsed } = await this.open(file);
     const placed = this.place(parsed);
-    const pruning = flags['prune-bindings'] ? await import('../definitions/stale-bindings.js') : undefined;
+    const pruning = flags['prune-bindings'] ? await import('../definitions/stale-bindings.ts') : undefined;
     if (!(parsed instanceof JsonSyntaxError)) pruning?.requireReadableBindings(parsed);
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
@@ -109,7 +109,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     await this.context.acceptSideEffects(async () => (placed ? this.losses(placed) : unreadPolicies(rabbitmq)));
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
-      const { dryRunImport } = await import('../definitions/dry-run.js');
+      const { dryRunImport } = await import('../definitions/dry-run.ts');
       return dryRunImport(api, placed, {
         signal,
         version: rabbitmq,
@@ -138,7 +138,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     if (finished) await verifyImport(finished, { isStrict: this.isStrict, needsProof: this.verifies }, note);
     else note(`imported, but the result could not be verified: ${syntaxFault?.split('\n')[0]}`);
     if (pruning && objects)
-      return (await import('../changes/prune-bindings.js')).pruneBindings(this.context, api, objects);
+      return (await import('../changes/prune-bindings.ts')).pruneBindings(this.context, api, objects);
     if (outputFormat === 'json' || flags.quiet || flags.silent) return nothing;
     if (flags.verify && objects)
       return value(`Imported the definitions, and verified ${counted(objects.size, 'object')}.`);

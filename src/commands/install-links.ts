@@ -1,12 +1,12 @@
 import { lstat, readFile, readlink, realpath, rename, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { batchLink, isBatchLink } from '../cli/process/batch-link.js';
-import { programPath, tools } from '../cli/process/program.js';
-import { ConfigError, DataError, UsageError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { isWindows } from '../system/platform.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import { batchLink, isBatchLink } from '../cli/process/batch-link.ts';
+import { programPath, tools } from '../cli/process/program.ts';
+import { ConfigError, DataError, UsageError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { isWindows } from '../system/platform.ts';
 
 export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
   static override readonly section = 'help';

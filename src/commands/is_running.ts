@@ -1,6 +1,6 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { type Result, value } from '../format/result.js';
-import { bootMessage, isBooted } from '../status/boot-end.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { type Result, value } from '../format/result.ts';
+import { bootMessage, isBooted } from '../status/boot-end.ts';
 
 export default class IsRunning extends BaseCommand<typeof IsRunning> {
   static override readonly section = 'observability_and_health_checks';

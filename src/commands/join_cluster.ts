@@ -1,16 +1,16 @@
-import { getOverview } from '../api/overview.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { withFailureHint } from '../cli/fallback/node-tool.js';
-import { flag, text } from '../cli/flags/input.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { isRunningViaTool } from '../cluster/discovery.js';
-import { prepareJoinWords } from '../cluster/prepare-join.js';
-import { findRealName } from '../cluster/real-name.js';
-import { headOf, hostOf, isLoopback } from '../config/addresses.js';
-import { asUnknown, CliError, DataError, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { getOverview } from '../api/overview.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { withFailureHint } from '../cli/fallback/node-tool.ts';
+import { flag, text } from '../cli/flags/input.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { isRunningViaTool } from '../cluster/discovery.ts';
+import { prepareJoinWords } from '../cluster/prepare-join.ts';
+import { findRealName } from '../cluster/real-name.ts';
+import { headOf, hostOf, isLoopback } from '../config/addresses.ts';
+import { asUnknown, CliError, DataError, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class JoinCluster extends BaseCommand<typeof JoinCluster> {
   static override readonly section = 'cluster_management';

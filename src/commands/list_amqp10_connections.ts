@@ -1,13 +1,13 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
-import { columnsOf, verbose } from '../cli/flags/input.js';
-import { toolNotice } from '../cluster/tool-notice.js';
-import { NotOverHttp } from '../errors.js';
-import { readList } from '../format/read-list.js';
-import type { Result } from '../format/result.js';
-import { onlyOnNodeColumns } from '../lists/columns/http-column.js';
-import { pickColumns } from '../lists/rows-over-http.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import { columnsOf, verbose } from '../cli/flags/input.ts';
+import { toolNotice } from '../cluster/tool-notice.ts';
+import { NotOverHttp } from '../errors.ts';
+import { readList } from '../format/read-list.ts';
+import type { Result } from '../format/result.ts';
+import { onlyOnNodeColumns } from '../lists/columns/http-column.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 const columns = {
   ...onlyOnNodeColumns(

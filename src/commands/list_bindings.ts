@@ -1,13 +1,13 @@
-import { prefetchOrEmpty } from '../api/refusals.js';
-import { bindingItems } from '../api/topology.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import { groupShards } from '../cli/flags/topology.js';
-import type { Result } from '../format/result.js';
-import { bindingColumns } from '../lists/columns/exchanges-and-bindings.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
-import { groupBindings, withShardsGrouped } from '../queues/shards.js';
+import { prefetchOrEmpty } from '../api/refusals.ts';
+import { bindingItems } from '../api/topology.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import { groupShards } from '../cli/flags/topology.ts';
+import type { Result } from '../format/result.ts';
+import { bindingColumns } from '../lists/columns/exchanges-and-bindings.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
+import { groupBindings, withShardsGrouped } from '../queues/shards.ts';
 
 export default class ListBindings extends ListCommand<typeof ListBindings> {
   static override readonly section = 'observability_and_health_checks';

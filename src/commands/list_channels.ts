@@ -1,12 +1,12 @@
-import { channelItems, inVhost } from '../api/connections.js';
-import { mapBatches, prefetchFirstBatch } from '../async/items.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, narrowingVhost } from '../cli/flags/input.js';
-import { ownItems } from '../cluster/visibility.js';
-import type { Result } from '../format/result.js';
-import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../lists/columns/clients.js';
-import { requireRates } from '../lists/columns/rates.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
+import { channelItems, inVhost } from '../api/connections.ts';
+import { mapBatches, prefetchFirstBatch } from '../async/items.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, narrowingVhost } from '../cli/flags/input.ts';
+import { ownItems } from '../cluster/visibility.ts';
+import type { Result } from '../format/result.ts';
+import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../lists/columns/clients.ts';
+import { requireRates } from '../lists/columns/rates.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';

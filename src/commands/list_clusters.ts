@@ -1,10 +1,10 @@
-import { ListCommand, type Needs } from '../cli/base-command.js';
-import { thisMachine } from '../config/addresses.js';
-import { readConfig } from '../config/config-file.js';
-import { resolveSettings, type Settings, type SettingsInput } from '../config/settings.js';
-import { ConfigError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { commandHere } from '../text/advice.js';
+import { ListCommand, type Needs } from '../cli/base-command.ts';
+import { thisMachine } from '../config/addresses.ts';
+import { readConfig } from '../config/config-file.ts';
+import { resolveSettings, type Settings, type SettingsInput } from '../config/settings.ts';
+import { ConfigError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { commandHere } from '../text/advice.ts';
 
 export default class ListClusters extends ListCommand<typeof ListClusters> {
   static override readonly section = 'help';

@@ -1,14 +1,14 @@
-import { type Connection, connectionItems } from '../api/connections.js';
-import { mapBatches, prefetchFirstBatch } from '../async/items.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, flag, narrowingVhost, rabbitctlOnly } from '../cli/flags/input.js';
-import { ownItems, ownList } from '../cluster/visibility.js';
-import { NotOverHttp, UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { clientRows, namingUnlisted } from '../lists/client-rows.js';
-import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../lists/columns/clients.js';
-import { requireRates } from '../lists/columns/rates.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
+import { type Connection, connectionItems } from '../api/connections.ts';
+import { mapBatches, prefetchFirstBatch } from '../async/items.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, flag, narrowingVhost, rabbitctlOnly } from '../cli/flags/input.ts';
+import { ownItems, ownList } from '../cluster/visibility.ts';
+import { NotOverHttp, UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { clientRows, namingUnlisted } from '../lists/client-rows.ts';
+import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../lists/columns/clients.ts';
+import { requireRates } from '../lists/columns/rates.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';

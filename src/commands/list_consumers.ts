@@ -1,20 +1,20 @@
-import { type Consumer, listConnections, queueConsumerItems } from '../api/connections.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listQueueRecords } from '../api/queues.js';
-import { emptyIfNotFound, prefetchOrEmpty } from '../api/refusals.js';
-import { collectItems, type Items, mapBatches, prefetchFirstBatch } from '../async/items.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import { groupShards } from '../cli/flags/topology.js';
-import { invokedTool } from '../cli/process/program.js';
-import { ownItems } from '../cluster/visibility.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../lists/columns/clients.js';
-import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.js';
-import { currentConsumers } from '../lists/unseen-consumers.js';
-import { groupConsumers, withShardsGrouped } from '../queues/shards.js';
+import { type Consumer, listConnections, queueConsumerItems } from '../api/connections.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listQueueRecords } from '../api/queues.ts';
+import { emptyIfNotFound, prefetchOrEmpty } from '../api/refusals.ts';
+import { collectItems, type Items, mapBatches, prefetchFirstBatch } from '../async/items.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import { groupShards } from '../cli/flags/topology.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import { ownItems } from '../cluster/visibility.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../lists/columns/clients.ts';
+import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.ts';
+import { currentConsumers } from '../lists/unseen-consumers.ts';
+import { groupConsumers, withShardsGrouped } from '../queues/shards.ts';
 
 const allColumns = { ...consumerColumns, ...ownConsumerColumns };
 

@@ -1,11 +1,11 @@
-import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, flag } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import { Atom, type Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { pickColumns, refuseColumns } from '../lists/rows-over-http.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type DeprecatedFeature, listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../api/feature-flags.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, flag } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import { Atom, type Term } from '../format/erlang/term.ts';
+import type { Result } from '../format/result.ts';
+import { pickColumns, refuseColumns } from '../lists/rows-over-http.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 const columns: Readonly<Record<string, (feature: DeprecatedFeature) => Term>> = {
   name: ({ name = '' }) => new Atom(name),

@@ -1,11 +1,11 @@
-import { prefetchOrEmpty } from '../api/refusals.js';
-import { exchangeItems } from '../api/topology.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import type { Result } from '../format/result.js';
-import { exchangeColumns } from '../lists/columns/exchanges-and-bindings.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
+import { prefetchOrEmpty } from '../api/refusals.ts';
+import { exchangeItems } from '../api/topology.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import type { Result } from '../format/result.ts';
+import { exchangeColumns } from '../lists/columns/exchanges-and-bindings.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
 
 export default class ListExchanges extends ListCommand<typeof ListExchanges> {
   static override readonly section = 'observability_and_health_checks';

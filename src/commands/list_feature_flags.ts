@@ -1,9 +1,9 @@
-import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf } from '../cli/flags/input.js';
-import { Atom, type Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { pickColumns } from '../lists/rows-over-http.js';
+import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf } from '../cli/flags/input.ts';
+import { Atom, type Term } from '../format/erlang/term.ts';
+import type { Result } from '../format/result.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
 
 const columns: Readonly<Record<string, (flag: FeatureFlag) => Term>> = {
   name: ({ name = '' }) => new Atom(name),

@@ -1,12 +1,12 @@
-import { TagNeeded } from '../api/errors.js';
-import { printJson } from '../api/json.js';
-import { listGlobalParameters } from '../api/parameters.js';
-import { getCurrentUser } from '../api/users.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { reportHidden } from '../cluster/visibility.js';
-import type { Result } from '../format/result.js';
-import { formerAtoms } from '../lists/former-atoms.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { TagNeeded } from '../api/errors.ts';
+import { printJson } from '../api/json.ts';
+import { listGlobalParameters } from '../api/parameters.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { reportHidden } from '../cluster/visibility.ts';
+import type { Result } from '../format/result.ts';
+import { formerAtoms } from '../lists/former-atoms.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ListGlobalParameters extends ListCommand<typeof ListGlobalParameters> {
   static override readonly section = 'parameters';

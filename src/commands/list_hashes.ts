@@ -1,6 +1,6 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
 
 export default class ListHashes extends BaseCommand<typeof ListHashes> {
   static override readonly section = 'observability_and_health_checks';

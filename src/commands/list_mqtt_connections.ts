@@ -1,9 +1,9 @@
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
-import type { Result } from '../format/result.js';
-import { listPluginConnections } from '../lists/client-connections.js';
-import { mqttColumns } from '../lists/columns/clients.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.ts';
+import type { Result } from '../format/result.ts';
+import { listPluginConnections } from '../lists/client-connections.ts';
+import { mqttColumns } from '../lists/columns/clients.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
 
 export default class ListMqttConnections extends ListCommand<typeof ListMqttConnections> {
   static override readonly section = 'plugin';

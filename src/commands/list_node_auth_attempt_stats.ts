@@ -1,9 +1,9 @@
-import { listAuthAttempts } from '../api/nodes.js';
-import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
-import { NotOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { listAuthAttempts } from '../api/nodes.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
+import { NotOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 const counts = ['protocol', 'auth_attempts', 'auth_attempts_failed', 'auth_attempts_succeeded'] as const;
 const sources = ['remote_address', 'username'] as const;

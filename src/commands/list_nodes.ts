@@ -1,10 +1,10 @@
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf } from '../cli/flags/input.js';
-import type { NodeRow } from '../describe/node-list.js';
-import { folded } from '../format/prose.js';
-import { type Result, unknownCell } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import { pickColumns } from '../lists/rows-over-http.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf } from '../cli/flags/input.ts';
+import type { NodeRow } from '../describe/node-list.ts';
+import { folded } from '../format/prose.ts';
+import { type Result, unknownCell } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
 
 const all: readonly (keyof NodeRow)[] = [
   ...(['name', 'state', 'version', 'uptime', 'memory_used', 'memory_limit', 'memory_percent'] as const),
@@ -40,8 +40,8 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
     const { cluster, args, note, reportGap } = this.context;
     const names = pickColumns(columns, [...new Set(args.columns)]);
     const [{ listNodeRows }, { nodeTable }] = await Promise.all([
-      import('../describe/node-list.js'),
-      import('../describe/node-table.js'),
+      import('../describe/node-list.ts'),
+      import('../describe/node-table.ts'),
     ]);
     const { nodes, unknown } = await listNodeRows(cluster, names, reportGap);
     for (const line of unknown) note(folded(visible(`Warning: cannot show ${line}`)));

@@ -1,10 +1,10 @@
-import { listPolicies } from '../api/policies.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import type { Result } from '../format/result.js';
-import { policyRows } from '../queues/policies.js';
+import { listPolicies } from '../api/policies.ts';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import type { Result } from '../format/result.ts';
+import { policyRows } from '../queues/policies.ts';
 
 export default class ListOperatorPolicies extends ListCommand<typeof ListOperatorPolicies> {
   static override readonly section = 'policies';

@@ -1,10 +1,10 @@
-import { printJson } from '../api/json.js';
-import { listParameters } from '../api/parameters.js';
-import { requireOpenVhost } from '../api/vhosts.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import type { Result } from '../format/result.js';
+import { printJson } from '../api/json.ts';
+import { listParameters } from '../api/parameters.ts';
+import { requireOpenVhost } from '../api/vhosts.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import type { Result } from '../format/result.ts';
 
 export default class ListParameters extends ListCommand<typeof ListParameters> {
   static override readonly section = 'parameters';

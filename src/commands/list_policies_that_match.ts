@@ -1,15 +1,15 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies } from '../api/policies.js';
-import { getQueue, type Queue } from '../api/queues.js';
-import { noSuchVhost, unlessNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { naming, option, text, vhost } from '../cli/flags/input.js';
-import { invokedTool } from '../cli/process/program.js';
-import { noSuchQueue } from '../cluster/explain-errors.js';
-import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { UsageError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { policiesThatMatch, policyJson, policyTermRows } from '../queues/policies.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listPolicies } from '../api/policies.ts';
+import { getQueue, type Queue } from '../api/queues.ts';
+import { noSuchVhost, unlessNotFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { naming, option, text, vhost } from '../cli/flags/input.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import { noSuchQueue } from '../cluster/explain-errors.ts';
+import { fallBackIfForbidden } from '../cluster/fallback.ts';
+import { UsageError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { policiesThatMatch, policyJson, policyTermRows } from '../queues/policies.ts';
 
 export default class ListPoliciesThatMatch extends BaseCommand<typeof ListPoliciesThatMatch> {
   static override readonly section = 'policies';

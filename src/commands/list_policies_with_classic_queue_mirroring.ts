@@ -1,8 +1,8 @@
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.js';
-import type { Result } from '../format/result.js';
-import { listMirroringPolicies } from '../queues/mirroring.js';
-import { mirroringPolicyRows } from '../queues/policies.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { hiddenVhostsGap, reportHidden } from '../cluster/visibility.ts';
+import type { Result } from '../format/result.ts';
+import { listMirroringPolicies } from '../queues/mirroring.ts';
+import { mirroringPolicyRows } from '../queues/policies.ts';
 
 export default class ListPoliciesWithClassicQueueMirroring extends ListCommand<
   typeof ListPoliciesWithClassicQueueMirroring

@@ -1,15 +1,15 @@
-import { listNodes } from '../api/nodes.js';
-import type { Queue } from '../api/queues.js';
-import { collectItems, mapBatches } from '../async/items.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { withFailureHint } from '../cli/fallback/node-tool.js';
-import { columnsOf, flag, vhost } from '../cli/flags/input.js';
-import type { ListOptions } from '../cli/flags/list.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import { groupShards } from '../cli/flags/topology.js';
-import { invokedTool } from '../cli/process/program.js';
-import type { Cluster } from '../cluster/cluster.js';
-import type { Result } from '../format/result.js';
+import { listNodes } from '../api/nodes.ts';
+import type { Queue } from '../api/queues.ts';
+import { collectItems, mapBatches } from '../async/items.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { withFailureHint } from '../cli/fallback/node-tool.ts';
+import { columnsOf, flag, vhost } from '../cli/flags/input.ts';
+import type { ListOptions } from '../cli/flags/list.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import { groupShards } from '../cli/flags/topology.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Result } from '../format/result.ts';
 import {
   hasExactArguments,
   httpFields,
@@ -17,13 +17,13 @@ import {
   queueColumns,
   queuesWithTotals,
   requireStatistics,
-} from '../lists/columns/queues.js';
-import { requireRates } from '../lists/columns/rates.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../lists/rows-over-http.js';
-import { confirmingZeros } from '../lists/unseen-consumers.js';
-import { quorumQueueHintFor } from '../queues/mirroring.js';
-import { groupQueues, withShardsGrouped } from '../queues/shards.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../lists/columns/queues.ts';
+import { requireRates } from '../lists/columns/rates.ts';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../lists/rows-over-http.ts';
+import { confirmingZeros } from '../lists/unseen-consumers.ts';
+import { quorumQueueHintFor } from '../queues/mirroring.ts';
+import { groupQueues, withShardsGrouped } from '../queues/shards.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ListQueues extends ListCommand<typeof ListQueues> {
   static override readonly section = 'observability_and_health_checks';

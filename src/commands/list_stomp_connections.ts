@@ -1,10 +1,10 @@
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
-import type { Result } from '../format/result.js';
-import { listPluginConnections } from '../lists/client-connections.js';
-import { stompColumns } from '../lists/columns/clients.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.ts';
+import type { Result } from '../format/result.ts';
+import { listPluginConnections } from '../lists/client-connections.ts';
+import { stompColumns } from '../lists/columns/clients.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ListStompConnections extends ListCommand<typeof ListStompConnections> {
   static override readonly section = 'plugin';

@@ -1,9 +1,9 @@
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.js';
-import type { Result } from '../format/result.js';
-import { listPluginConnections } from '../lists/client-connections.js';
-import { streamConnectionColumns } from '../lists/columns/streams.js';
-import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, narrowingVhost, verbose } from '../cli/flags/input.ts';
+import type { Result } from '../format/result.ts';
+import { listPluginConnections } from '../lists/client-connections.ts';
+import { streamConnectionColumns } from '../lists/columns/streams.ts';
+import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
 
 export default class ListStreamConnections extends ListCommand<typeof ListStreamConnections> {
   static override readonly section = 'plugin';

@@ -1,10 +1,10 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { onlyOnNodeColumns } from '../lists/columns/http-column.js';
-import { pickColumns } from '../lists/rows-over-http.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, verbose, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { onlyOnNodeColumns } from '../lists/columns/http-column.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
 
 const columns = onlyOnNodeColumns('stream', 'reference', 'partition_index', 'consumers');
 

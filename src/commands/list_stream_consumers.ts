@@ -1,10 +1,10 @@
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, verbose, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import type { Result } from '../format/result.js';
-import { fetchStreamClients } from '../lists/client-connections.js';
-import { streamConsumerColumns } from '../lists/columns/streams.js';
-import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.js';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, verbose, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import type { Result } from '../format/result.ts';
+import { fetchStreamClients } from '../lists/client-connections.ts';
+import { streamConsumerColumns } from '../lists/columns/streams.ts';
+import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.ts';
 
 const allColumns = Object.keys(streamConsumerColumns);
 

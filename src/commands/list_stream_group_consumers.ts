@@ -1,10 +1,10 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, option, verbose, vhost } from '../cli/flags/input.js';
-import { checkConsumer } from '../cli/flags/queues.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { onlyOnNodeColumns } from '../lists/columns/http-column.js';
-import { pickColumns } from '../lists/rows-over-http.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, option, verbose, vhost } from '../cli/flags/input.ts';
+import { checkConsumer } from '../cli/flags/queues.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { onlyOnNodeColumns } from '../lists/columns/http-column.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
 
 const columns = onlyOnNodeColumns('subscription_id', 'connection_name', 'state');
 

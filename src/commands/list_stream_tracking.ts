@@ -1,10 +1,10 @@
-import { mapNotFound, withPermissionHint } from '../api/refusals.js';
-import { getStreamTracking } from '../api/streams.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/flags/input.js';
-import { NotOverHttp, UsageError } from '../errors.js';
-import { Atom } from '../format/erlang/term.js';
-import type { Result, Row } from '../format/result.js';
+import { mapNotFound, withPermissionHint } from '../api/refusals.ts';
+import { getStreamTracking } from '../api/streams.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { flag, text, vhost } from '../cli/flags/input.ts';
+import { NotOverHttp, UsageError } from '../errors.ts';
+import { Atom } from '../format/erlang/term.ts';
+import type { Result, Row } from '../format/result.ts';
 
 export default class ListStreamTracking extends ListCommand<typeof ListStreamTracking> {
   static override readonly section = 'plugin';

@@ -1,9 +1,9 @@
-import { listVhostTopicPermissions } from '../api/permissions.js';
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import type { Result } from '../format/result.js';
+import { listVhostTopicPermissions } from '../api/permissions.ts';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import type { Result } from '../format/result.ts';
 
 export default class ListTopicPermissions extends ListCommand<typeof ListTopicPermissions> {
   static override readonly section = 'access_control';

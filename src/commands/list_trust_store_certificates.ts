@@ -1,4 +1,4 @@
-import { type Needs, NodeToolCommand } from '../cli/base-command.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.ts';
 
 export default class ListTrustStoreCertificates extends NodeToolCommand<typeof ListTrustStoreCertificates> {
   static override readonly section = 'plugin';

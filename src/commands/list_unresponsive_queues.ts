@@ -1,9 +1,9 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf, flag, seconds, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { pickColumns } from '../lists/rows-over-http.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf, flag, seconds, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
 
 /** The node tool decides which of these columns its version supports. */
 const columns = Object.fromEntries(

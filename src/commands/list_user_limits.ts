@@ -1,11 +1,11 @@
-import { printJson } from '../api/json.js';
-import { listUserLimits } from '../api/limits.js';
-import { mapNotFound, noSuchUser } from '../api/refusals.js';
-import { getUser } from '../api/users.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { flag, option, withDefault } from '../cli/flags/input.js';
-import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
-import { type Result, value } from '../format/result.js';
+import { printJson } from '../api/json.ts';
+import { listUserLimits } from '../api/limits.ts';
+import { mapNotFound, noSuchUser } from '../api/refusals.ts';
+import { getUser } from '../api/users.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { flag, option, withDefault } from '../cli/flags/input.ts';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class ListUserLimits extends ListCommand<typeof ListUserLimits> {
   static override readonly section = 'user_management';

@@ -1,8 +1,8 @@
-import { listUserTopicPermissions } from '../api/permissions.js';
-import { mapNotFound, noSuchUser } from '../api/refusals.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { flag, text } from '../cli/flags/input.js';
-import type { Result } from '../format/result.js';
+import { listUserTopicPermissions } from '../api/permissions.ts';
+import { mapNotFound, noSuchUser } from '../api/refusals.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { flag, text } from '../cli/flags/input.ts';
+import type { Result } from '../format/result.ts';
 
 export default class ListUserTopicPermissions extends ListCommand<typeof ListUserTopicPermissions> {
   static override readonly section = 'access_control';

@@ -1,7 +1,7 @@
-import { listUsers, tagsOf } from '../api/users.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import type { Result } from '../format/result.js';
-import { formerAtoms } from '../lists/former-atoms.js';
+import { listUsers, tagsOf } from '../api/users.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import type { Result } from '../format/result.ts';
+import { formerAtoms } from '../lists/former-atoms.ts';
 
 export default class ListUsers extends ListCommand<typeof ListUsers> {
   static override readonly section = 'user_management';

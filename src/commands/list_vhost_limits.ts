@@ -1,12 +1,12 @@
-import { printJson } from '../api/json.js';
-import { listVhostLimits } from '../api/limits.js';
-import { checkVhost } from '../api/vhosts.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { flag, overriddenBy, vhost } from '../cli/flags/input.js';
-import { allVhosts } from '../cli/flags/scripts.js';
-import { okValue } from '../cli/printing/ok-value.js';
-import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
-import type { Result } from '../format/result.js';
+import { printJson } from '../api/json.ts';
+import { listVhostLimits } from '../api/limits.ts';
+import { checkVhost } from '../api/vhosts.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { flag, overriddenBy, vhost } from '../cli/flags/input.ts';
+import { allVhosts } from '../cli/flags/scripts.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
+import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.ts';
+import type { Result } from '../format/result.ts';
 
 export default class ListVhostLimits extends ListCommand<typeof ListVhostLimits> {
   static override readonly section = 'virtual_hosts';

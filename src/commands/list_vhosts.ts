@@ -1,12 +1,12 @@
-import { tagsOf } from '../api/users.js';
-import { listVhosts, type Vhost } from '../api/vhosts.js';
-import { type Banner, ListCommand, type Needs } from '../cli/base-command.js';
-import { columnsOf } from '../cli/flags/input.js';
-import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.js';
-import { Atom, type Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { handleMissingColumns, pickColumns, refuseColumns } from '../lists/rows-over-http.js';
-import { type Feature, hasFeature } from '../versions/capabilities.js';
+import { tagsOf } from '../api/users.ts';
+import { listVhosts, type Vhost } from '../api/vhosts.ts';
+import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
+import { columnsOf } from '../cli/flags/input.ts';
+import { reportHidden, unlistedVhostsGap } from '../cluster/visibility.ts';
+import { Atom, type Term } from '../format/erlang/term.ts';
+import type { Result } from '../format/result.ts';
+import { handleMissingColumns, pickColumns, refuseColumns } from '../lists/rows-over-http.ts';
+import { type Feature, hasFeature } from '../versions/capabilities.ts';
 
 const columns: Readonly<Record<string, (vhost: Vhost) => Term>> = {
   name: (vhost) => vhost.name ?? '',

@@ -1,7 +1,7 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { Atom } from '../format/erlang/term.js';
-import { type Result, value } from '../format/result.js';
-import { listenerJson, listenerLine, localListeners } from '../status/listeners.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { Atom } from '../format/erlang/term.ts';
+import { type Result, value } from '../format/result.ts';
+import { listenerJson, listenerLine, localListeners } from '../status/listeners.ts';
 
 export default class Listeners extends BaseCommand<typeof Listeners> {
   static override readonly section = 'observability_and_health_checks';

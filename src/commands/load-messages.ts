@@ -1,15 +1,15 @@
 import { open } from 'node:fs/promises';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { flag, option, optional, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.js';
-import { amqpUrl } from '../cli/flags/queues.js';
-import { timeoutInMs } from '../cluster/node-clients.js';
-import { UsageError } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { type Result, value } from '../format/result.js';
-import { readingFile } from '../system/file-error.js';
-import { isWindows } from '../system/platform.js';
-import { commandInSh, commandToType } from '../text/advice.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { flag, option, optional, parsedOption, parsePositiveInteger, text, vhost } from '../cli/flags/input.ts';
+import { amqpUrl } from '../cli/flags/queues.ts';
+import { timeoutInMs } from '../cluster/node-clients.ts';
+import { UsageError } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { type Result, value } from '../format/result.ts';
+import { readingFile } from '../system/file-error.ts';
+import { isWindows } from '../system/platform.ts';
+import { commandInSh, commandToType } from '../text/advice.ts';
 
 export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   static override readonly section = 'queues_and_messages';
@@ -56,7 +56,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     const { args, flags, settings, outputFormat, stdin } = this.context;
     const { vhost, queue = flags.to, exchange = '' } = flags;
     const file = args.file === '-' ? undefined : args.file;
-    const { loadMessages } = await import('../amqp/load.js');
+    const { loadMessages } = await import('../amqp/load.ts');
     const handle = file === undefined ? undefined : await readingFile(file, () => open(file));
     const loading = loadMessages(
       {

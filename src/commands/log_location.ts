@@ -1,8 +1,8 @@
-import { listNodes } from '../api/nodes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
-import { NotOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { listNodes } from '../api/nodes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
+import { NotOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class LogLocation extends BaseCommand<typeof LogLocation> {
   static override readonly section = 'configuration';

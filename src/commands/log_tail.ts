@@ -1,7 +1,7 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { integer } from '../cli/flags/input.js';
-import { consoleTail, hideInLog } from '../cluster/log-lines.js';
-import type { Result } from '../format/result.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { integer } from '../cli/flags/input.ts';
+import { consoleTail, hideInLog } from '../cluster/log-lines.ts';
+import type { Result } from '../format/result.ts';
 
 export default class LogTail extends NodeToolCommand<typeof LogTail> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,7 +1,7 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { seconds } from '../cli/flags/input.js';
-import { consoleStream, hideInLog } from '../cluster/log-lines.js';
-import type { Result } from '../format/result.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { seconds } from '../cli/flags/input.ts';
+import { consoleStream, hideInLog } from '../cluster/log-lines.ts';
+import type { Result } from '../format/result.ts';
 
 export default class LogTailStream extends NodeToolCommand<typeof LogTailStream> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,12 +1,12 @@
-import { getNodeWithMemory } from '../api/nodes.js';
-import { asRecord } from '../api/shapes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import { Float } from '../format/erlang/term.js';
-import { type Result, value } from '../format/result.js';
-import { bytesPerUnit, formatDecimal, type MemoryUnit, memoryCategories } from '../status/node-status.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { getNodeWithMemory } from '../api/nodes.ts';
+import { asRecord } from '../api/shapes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { oneOf } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import { Float } from '../format/erlang/term.ts';
+import { type Result, value } from '../format/result.ts';
+import { bytesPerUnit, formatDecimal, type MemoryUnit, memoryCategories } from '../status/node-status.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class MemoryBreakdown extends BaseCommand<typeof MemoryBreakdown> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class MessageSizeStats extends NodeToolCommand<typeof MessageSizeStats> {
   static override readonly section = 'observability_and_health_checks';

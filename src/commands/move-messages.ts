@@ -1,5 +1,5 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
 import {
   flag,
   naming,
@@ -9,15 +9,15 @@ import {
   vhost,
   withAction,
   words,
-} from '../cli/flags/input.js';
-import { overrideFlags } from '../cli/flags/operations.js';
-import { amqpUrl } from '../cli/flags/queues.js';
-import { rollingFlags } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { moveCommand } from '../operations/move-messages/entry.js';
-import { parseMoveInput } from '../operations/move-messages/options.js';
-import { moveMessagesSpec } from '../operations/move-messages/spec.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
+} from '../cli/flags/input.ts';
+import { overrideFlags } from '../cli/flags/operations.ts';
+import { amqpUrl } from '../cli/flags/queues.ts';
+import { rollingFlags } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { moveCommand } from '../operations/move-messages/entry.ts';
+import { parseMoveInput } from '../operations/move-messages/options.ts';
+import { moveMessagesSpec } from '../operations/move-messages/spec.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
 
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';

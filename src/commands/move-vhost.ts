@@ -1,12 +1,12 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { flag, option, parseWholeDuration, vhost } from '../cli/flags/input.js';
-import { overrideFlags, runFlags } from '../cli/flags/operations.js';
-import { amqpUrl } from '../cli/flags/queues.js';
-import { commandOption, integerOption, rollingArguments } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { checkVhostMoveOptions, vhostMoveCommand } from '../operations/move-vhost/entry.js';
-import { vhostMoveOverrides } from '../operations/move-vhost/spec.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { flag, option, parseWholeDuration, vhost } from '../cli/flags/input.ts';
+import { overrideFlags, runFlags } from '../cli/flags/operations.ts';
+import { amqpUrl } from '../cli/flags/queues.ts';
+import { commandOption, integerOption, rollingArguments } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { checkVhostMoveOptions, vhostMoveCommand } from '../operations/move-vhost/entry.ts';
+import { vhostMoveOverrides } from '../operations/move-vhost/spec.ts';
 
 export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
   static override readonly section = 'whole_cluster';

@@ -1,11 +1,11 @@
-import { ApiRefused } from '../api/errors.js';
-import { path } from '../api/management-api.js';
-import { expectObject } from '../api/shapes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { hasBooted } from '../cluster/booted.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { ApiRefused } from '../api/errors.ts';
+import { path } from '../api/management-api.ts';
+import { expectObject } from '../api/shapes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { hasBooted } from '../cluster/booted.ts';
+import { CheckFailed, NotOverHttp } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 const alternativesHint =
   'Use one of the options covered in https://www.rabbitmq.com/monitoring.html#health-checks instead.';

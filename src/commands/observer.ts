@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { seconds } from '../cli/flags/input.js';
-import type { Result } from '../format/result.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { seconds } from '../cli/flags/input.ts';
+import type { Result } from '../format/result.ts';
 
 export default class Observer extends NodeToolCommand<typeof Observer> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,10 +1,10 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { onManyNodes } from '../cli/declaration/many-nodes.js';
-import { passThroughTool } from '../cli/fallback/node-tool.js';
-import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { commandToType } from '../text/advice.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { onManyNodes } from '../cli/declaration/many-nodes.ts';
+import { passThroughTool } from '../cli/fallback/node-tool.ts';
+import { optionalFlag, rabbitctlOnly, verbatim } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { commandToType } from '../text/advice.ts';
 
 const tools = [
   'rabbitmqctl',

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class OsEnv extends NodeToolCommand<typeof OsEnv> {
   static override readonly section = 'configuration';

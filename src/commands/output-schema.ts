@@ -1,9 +1,9 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf, optional, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { createCommandTable } from '../cli/parsing/command-table.js';
-import { UsageError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { nearest } from '../text/nearest.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { oneOf, optional, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import { createCommandTable } from '../cli/parsing/command-table.ts';
+import { UsageError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { nearest } from '../text/nearest.ts';
 
 export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
   static override readonly section = 'help';
@@ -36,7 +36,7 @@ export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
       });
     }
     const command = await createCommandTable(this.config).load(name);
-    const schema = (await import('../output/catalogue.js')).outputSchema(command, flags.part);
+    const schema = (await import('../output/catalogue.ts')).outputSchema(command, flags.part);
     return value(outputFormat === 'json' ? schema : JSON.stringify(schema, null, 2));
   }
 }

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
 
 export default class Peek extends NodeToolCommand<typeof Peek> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,7 +1,7 @@
-import { getOverview } from '../api/overview.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { fallBackIfDisconnected } from '../cluster/fallback.js';
-import { type Result, value } from '../format/result.js';
+import { getOverview } from '../api/overview.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { fallBackIfDisconnected } from '../cluster/fallback.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class Ping extends BaseCommand<typeof Ping> {
   static override readonly section = 'observability_and_health_checks';

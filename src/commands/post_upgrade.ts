@@ -1,7 +1,7 @@
-import { rebalanceLeaders } from '../api/queues.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
-import type { Result } from '../format/result.js';
+import { rebalanceLeaders } from '../api/queues.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.ts';
+import type { Result } from '../format/result.ts';
 
 export default class PostUpgrade extends BaseCommand<typeof PostUpgrade> {
   static override readonly section = 'upgrade';

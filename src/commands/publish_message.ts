@@ -1,20 +1,20 @@
 import { createReadStream } from 'node:fs';
-import { parseObjectArgument } from '../api/json.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { publish } from '../api/messages.js';
-import { getEffectiveConfiguration } from '../api/nodes.js';
-import { emptyIfNotFound } from '../api/refusals.js';
-import { asRecord } from '../api/shapes.js';
-import { mapMissingObject } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { option, rabbitctlOnly, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { jsonOption } from '../cli/flags/topology.js';
-import { isServerError } from '../cluster/fallback.js';
-import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
-import { publishLosses } from '../queues/rules/overflow.js';
+import { parseObjectArgument } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { publish } from '../api/messages.ts';
+import { getEffectiveConfiguration } from '../api/nodes.ts';
+import { emptyIfNotFound } from '../api/refusals.ts';
+import { asRecord } from '../api/shapes.ts';
+import { mapMissingObject } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { option, rabbitctlOnly, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { jsonOption } from '../cli/flags/topology.ts';
+import { isServerError } from '../cluster/fallback.ts';
+import { CheckFailed, DataError, NotPermitted, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
+import { publishLosses } from '../queues/rules/overflow.ts';
 
 /** Reads the payload from the command line, a file or stdin. Throws DataError as soon as it is too large. */
 async function readPayload(

@@ -1,16 +1,16 @@
-import { purgeQueue } from '../api/queues.js';
-import { isFound, withRefusalExitCode } from '../api/refusals.js';
-import { requireNameOrPattern } from '../changes/change-matches.js';
-import { purgeMatchingQueues } from '../changes/matching-queues.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
-import { pattern } from '../cli/flags/topology.js';
-import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.js';
-import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { nothing, type Result } from '../format/result.js';
-import { namedMessages } from '../losses/deletion-losses.js';
-import type { Loss } from '../queues/loss.js';
+import { purgeQueue } from '../api/queues.ts';
+import { isFound, withRefusalExitCode } from '../api/refusals.ts';
+import { requireNameOrPattern } from '../changes/change-matches.ts';
+import { purgeMatchingQueues } from '../changes/matching-queues.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { optional, rabbitctlOnly, text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
+import { pattern } from '../cli/flags/topology.ts';
+import { noSuchQueue, requireQueueGone } from '../cluster/explain-errors.ts';
+import { fallBackIfForbidden } from '../cluster/fallback.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { namedMessages } from '../losses/deletion-losses.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class PurgeQueue extends BaseCommand<typeof PurgeQueue> {
   static override readonly section = 'queues';

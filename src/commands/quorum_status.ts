@@ -1,11 +1,11 @@
-import { quorumStatus } from '../api/queues.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { explainQuorumRefusal } from '../cluster/explain-errors.js';
-import { NotOverHttp, PartlyOverHttp } from '../errors.js';
-import { Atom, type Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { quorumStatus } from '../api/queues.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { explainQuorumRefusal } from '../cluster/explain-errors.ts';
+import { NotOverHttp, PartlyOverHttp } from '../errors.ts';
+import { Atom, type Term } from '../format/erlang/term.ts';
+import type { Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
   static override readonly section = 'observability_and_health_checks';

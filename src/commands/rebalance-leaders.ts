@@ -1,9 +1,9 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { argument, flag, oneOf, option, optional, rabbitctlOnly, seconds, withAction } from '../cli/flags/input.js';
-import { overrides } from '../cluster/stored-runs/run-options.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { argument, flag, oneOf, option, optional, rabbitctlOnly, seconds, withAction } from '../cli/flags/input.ts';
+import { overrides } from '../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
 
 export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeaders> {
   static override readonly section = 'whole_cluster';
@@ -53,6 +53,6 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/rebalance-leaders/procedure.js')).runRebalance(this.context);
+    return (await import('../operations/rebalance-leaders/procedure.ts')).runRebalance(this.context);
   }
 }

@@ -1,9 +1,9 @@
-import { rebalanceLeaders } from '../api/queues.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
-import { option, text } from '../cli/flags/input.js';
-import { DataError, NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
+import { rebalanceLeaders } from '../api/queues.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.ts';
+import { option, text } from '../cli/flags/input.ts';
+import { DataError, NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
 
 /** The types of all versions. The node tool decides which ones its version supports. */
 const types = ['all', 'quorum', 'stream', 'classic'];

@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
 
 export default class ReclaimQuorumMemory extends NodeToolCommand<typeof ReclaimQuorumMemory> {
   static override readonly section = 'operations';

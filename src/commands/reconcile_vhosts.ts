@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class ReconcileVhosts extends NodeToolCommand<typeof ReconcileVhosts> {
   static override readonly section = 'virtual_hosts';

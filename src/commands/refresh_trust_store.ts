@@ -1,4 +1,4 @@
-import { type Needs, NodeToolCommand } from '../cli/base-command.js';
+import { type Needs, NodeToolCommand } from '../cli/base-command.ts';
 
 export default class RefreshTrustStore extends NodeToolCommand<typeof RefreshTrustStore> {
   static override readonly section = 'plugin';

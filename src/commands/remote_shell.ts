@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import type { Result } from '../format/result.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import type { Result } from '../format/result.ts';
 
 export default class RemoteShell extends NodeToolCommand<typeof RemoteShell> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,5 +1,5 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/declaration/access.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/declaration/access.ts';
 import {
   customCommandFlags,
   keepConnections,
@@ -7,11 +7,11 @@ import {
   overrideFlags,
   runFlags,
   timeoutFlag,
-} from '../cli/flags/operations.js';
-import type { Result } from '../format/result.js';
-import { removeNodeSpec } from '../operations/remove-node/spec.js';
-import { validateNodeInput } from '../runs/options/node-arguments.js';
-import { nodeOperation } from '../runs/runner/dispatch.js';
+} from '../cli/flags/operations.ts';
+import type { Result } from '../format/result.ts';
+import { removeNodeSpec } from '../operations/remove-node/spec.ts';
+import { validateNodeInput } from '../runs/options/node-arguments.ts';
+import { nodeOperation } from '../runs/runner/dispatch.ts';
 
 export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override readonly section = 'whole_cluster';

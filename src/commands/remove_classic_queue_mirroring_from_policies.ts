@@ -1,11 +1,11 @@
-import { allGiven } from '../api/given.js';
-import { lossesOfUnmirroring } from '../changes/policy-writes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { hiddenVhostsGap } from '../cluster/visibility.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
-import { listMirroringPolicies, stopMirroring } from '../queues/mirroring.js';
+import { allGiven } from '../api/given.ts';
+import { lossesOfUnmirroring } from '../changes/policy-writes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { hiddenVhostsGap } from '../cluster/visibility.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
+import { listMirroringPolicies, stopMirroring } from '../queues/mirroring.ts';
 
 export default class RemoveClassicQueueMirroringFromPolicies extends BaseCommand<
   typeof RemoveClassicQueueMirroringFromPolicies

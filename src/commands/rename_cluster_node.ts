@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, words } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text, words } from '../cli/flags/input.ts';
 
 export default class RenameClusterNode extends NodeToolCommand<typeof RenameClusterNode> {
   static override readonly section = 'deprecated';

@@ -1,6 +1,6 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, rootSshTo } from '../cli/declaration/access.js';
-import { rabbitctlOnly } from '../cli/flags/input.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, rootSshTo } from '../cli/declaration/access.ts';
+import { rabbitctlOnly } from '../cli/flags/input.ts';
 import {
   keepConnections,
   nodeArguments,
@@ -8,12 +8,12 @@ import {
   runFlags,
   syncCookie,
   timeoutFlag,
-} from '../cli/flags/operations.js';
-import { nameListOption } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { repairOperation } from '../operations/repair-node/entry.js';
-import { repairNodeSpec } from '../operations/repair-node/spec.js';
-import { validateNodeInput } from '../runs/options/node-arguments.js';
+} from '../cli/flags/operations.ts';
+import { nameListOption } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { repairOperation } from '../operations/repair-node/entry.ts';
+import { repairNodeSpec } from '../operations/repair-node/spec.ts';
+import { validateNodeInput } from '../runs/options/node-arguments.ts';
 
 export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override readonly section = 'whole_cluster';

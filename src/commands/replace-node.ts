@@ -1,5 +1,5 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.ts';
 import {
   customCommandFlags,
   keepConnections,
@@ -8,11 +8,11 @@ import {
   runFlags,
   syncCookie,
   timeoutFlag,
-} from '../cli/flags/operations.js';
-import type { Result } from '../format/result.js';
-import { replaceNodeSpec } from '../operations/replace-node/spec.js';
-import { validateNodeInput } from '../runs/options/node-arguments.js';
-import { nodeOperation } from '../runs/runner/dispatch.js';
+} from '../cli/flags/operations.ts';
+import type { Result } from '../format/result.ts';
+import { replaceNodeSpec } from '../operations/replace-node/spec.ts';
+import { validateNodeInput } from '../runs/options/node-arguments.ts';
+import { nodeOperation } from '../runs/runner/dispatch.ts';
 
 export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override readonly section = 'whole_cluster';

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class Reset extends NodeToolCommand<typeof Reset> {
   static override readonly section = 'node_management';

@@ -1,8 +1,8 @@
-import { resetAuthAttempts } from '../api/nodes.js';
-import { mapMissingRoute } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { NotOverHttp } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { resetAuthAttempts } from '../api/nodes.ts';
+import { mapMissingRoute } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { NotOverHttp } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class ResetNodeAuthAttemptMetrics extends BaseCommand<typeof ResetNodeAuthAttemptMetrics> {
   static override readonly section = 'configuration';

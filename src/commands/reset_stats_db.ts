@@ -1,7 +1,7 @@
-import { path } from '../api/management-api.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
-import { noOutput, nothing, type Result } from '../format/result.js';
+import { path } from '../api/management-api.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
+import { noOutput, nothing, type Result } from '../format/result.ts';
 
 export default class ResetStatsDb extends BaseCommand<typeof ResetStatsDb> {
   static override readonly section = 'plugin';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, option, text } from '../cli/flags/input.js';
-import { DataError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag, option, text } from '../cli/flags/input.ts';
+import { DataError } from '../errors.ts';
 
 export default class ResolveHostname extends NodeToolCommand<typeof ResolveHostname> {
   static override readonly section = 'configuration';

@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
 
 export default class ResolverInfo extends NodeToolCommand<typeof ResolverInfo> {
   static override readonly section = 'configuration';

@@ -1,10 +1,10 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
-import { nodeArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.js';
-import type { Result } from '../format/result.js';
-import { restartNodeSpec } from '../operations/restart-node/spec.js';
-import { validateNodeInput } from '../runs/options/node-arguments.js';
-import { nodeOperation } from '../runs/runner/dispatch.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { nodeArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import type { Result } from '../format/result.ts';
+import { restartNodeSpec } from '../operations/restart-node/spec.ts';
+import { validateNodeInput } from '../runs/options/node-arguments.ts';
+import { nodeOperation } from '../runs/runner/dispatch.ts';
 
 export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override readonly section = 'whole_cluster';

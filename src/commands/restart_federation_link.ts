@@ -1,10 +1,10 @@
-import { listFederationLinks, restartFederationLink } from '../api/links.js';
-import { mapMissingRoute } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
-import { noOutput, nothing, type Result } from '../format/result.js';
+import { listFederationLinks, restartFederationLink } from '../api/links.ts';
+import { mapMissingRoute } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.ts';
+import { CheckFailed, NotOverHttp } from '../errors.ts';
+import { noOutput, nothing, type Result } from '../format/result.ts';
 
 export default class RestartFederationLink extends BaseCommand<typeof RestartFederationLink> {
   static override readonly section = 'plugin';

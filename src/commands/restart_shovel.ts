@@ -1,11 +1,11 @@
-import { listShovels, restartShovel } from '../api/links.js';
-import { mapMissingRoute } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { CheckFailed, NotOverHttp } from '../errors.js';
-import { noOutput, nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { listShovels, restartShovel } from '../api/links.ts';
+import { mapMissingRoute } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.ts';
+import { CheckFailed, NotOverHttp } from '../errors.ts';
+import { noOutput, nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class RestartShovel extends BaseCommand<typeof RestartShovel> {
   static override readonly section = 'plugin';

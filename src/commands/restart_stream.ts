@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { option, text, vhost } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { option, text, vhost } from '../cli/flags/input.ts';
 
 export default class RestartStream extends NodeToolCommand<typeof RestartStream> {
   static override readonly section = 'replication';

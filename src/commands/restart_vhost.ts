@@ -1,9 +1,9 @@
-import { mapNotFound } from '../api/refusals.js';
-import { getVhost, startVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { vhost } from '../cli/flags/input.js';
-import { Unavailable } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { mapNotFound } from '../api/refusals.ts';
+import { getVhost, startVhost } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { vhost } from '../cli/flags/input.ts';
+import { Unavailable } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class RestartVhost extends BaseCommand<typeof RestartVhost> {
   static override readonly section = 'virtual_hosts';

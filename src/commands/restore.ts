@@ -1,13 +1,13 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
-import { flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { overrideFlags, restoreArguments, runFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { rollingFlags } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { runRestore } from '../operations/restore/entry.js';
-import { restoreSpec } from '../operations/restore/spec.js';
-import { parseDirectoryArguments } from '../runs/options/directory-arguments.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { flag, rabbitctlOnly } from '../cli/flags/input.ts';
+import { overrideFlags, restoreArguments, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { rollingFlags } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { runRestore } from '../operations/restore/entry.ts';
+import { restoreSpec } from '../operations/restore/spec.ts';
+import { parseDirectoryArguments } from '../runs/options/directory-arguments.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
 
 export default class Restore extends BaseCommand<typeof Restore> {
   static override readonly section = 'whole_cluster';

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class Revive extends NodeToolCommand<typeof Revive> {
   static override readonly section = 'upgrade';

@@ -1,12 +1,12 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
-import { belongsTo, flag, option, rabbitctlOnly } from '../cli/flags/input.js';
-import { overrideFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { rollingRestartSpec } from '../operations/rolling-restart/spec.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation } from '../runs/runner/dispatch.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { belongsTo, flag, option, rabbitctlOnly } from '../cli/flags/input.ts';
+import { overrideFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { rollingRestartSpec } from '../operations/rolling-restart/spec.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { operation } from '../runs/runner/dispatch.ts';
 
 const { nodes, ...otherFlags } = rollingFlags;
 

@@ -1,20 +1,20 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, rootSshTo } from '../cli/declaration/access.js';
-import { grouped } from '../cli/flags/groups.js';
-import { flag, oneOf, option, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.js';
-import { overrideFlags } from '../cli/flags/operations.js';
-import { conversionFlags } from '../cli/flags/queues.js';
-import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { chooseTarget } from '../operations/rolling-upgrade/choose-target.js';
-import { packageChoices, upgradeKindOf } from '../operations/rolling-upgrade/options.js';
-import { allAtOnceSpec } from '../operations/upgrade-all-at-once/spec.js';
-import { upgradeViaSpec } from '../operations/upgrade-via/spec.js';
-import { currentUpgradeKind, upgradeSpecs } from '../operations/upgrade-via/upgrade-specs.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation } from '../runs/runner/dispatch.js';
-import { plainVersion } from '../text/quantities.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, rootSshTo } from '../cli/declaration/access.ts';
+import { grouped } from '../cli/flags/groups.ts';
+import { flag, oneOf, option, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.ts';
+import { overrideFlags } from '../cli/flags/operations.ts';
+import { conversionFlags } from '../cli/flags/queues.ts';
+import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { chooseTarget } from '../operations/rolling-upgrade/choose-target.ts';
+import { packageChoices, upgradeKindOf } from '../operations/rolling-upgrade/options.ts';
+import { allAtOnceSpec } from '../operations/upgrade-all-at-once/spec.ts';
+import { upgradeViaSpec } from '../operations/upgrade-via/spec.ts';
+import { currentUpgradeKind, upgradeSpecs } from '../operations/upgrade-via/upgrade-specs.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { operation } from '../runs/runner/dispatch.ts';
+import { plainVersion } from '../text/quantities.ts';
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';

@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { seconds } from '../cli/flags/input.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { seconds } from '../cli/flags/input.ts';
 
 export default class RuntimeThreadStats extends NodeToolCommand<typeof RuntimeThreadStats> {
   static override readonly section = 'observability_and_health_checks';

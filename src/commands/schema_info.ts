@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { columnsOf } from '../cli/flags/input.js';
-import { pickColumns } from '../lists/rows-over-http.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { columnsOf } from '../cli/flags/input.ts';
+import { pickColumns } from '../lists/rows-over-http.ts';
 
 /** Mnesia's info keys of a table. */
 const names = [

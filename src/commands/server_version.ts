@@ -1,5 +1,5 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { type Result, value } from '../format/result.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class ServerVersion extends BaseCommand<typeof ServerVersion> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, words } from '../cli/flags/input.js';
-import { DataError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text, words } from '../cli/flags/input.ts';
+import { DataError } from '../errors.ts';
 
 export default class SetChannelInterceptorPriorities extends NodeToolCommand<typeof SetChannelInterceptorPriorities> {
   static override readonly section = 'configuration';

@@ -1,7 +1,7 @@
-import { putClusterName } from '../api/overview.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { nothing, type Result } from '../format/result.js';
+import { putClusterName } from '../api/overview.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class SetClusterName extends BaseCommand<typeof SetClusterName> {
   static override readonly section = 'configuration';

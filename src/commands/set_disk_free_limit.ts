@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 import {
   isAmount,
   likelyAmount,
@@ -7,8 +7,8 @@ import {
   requireArgument,
   text,
   throwBadArgument,
-} from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
+} from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
 
 export default class SetDiskFreeLimit extends NodeToolCommand<typeof SetDiskFreeLimit> {
   static override readonly section = 'configuration';

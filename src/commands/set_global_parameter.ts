@@ -1,11 +1,11 @@
-import { putGlobalParameter } from '../api/parameters.js';
-import { withRefusalExitCode } from '../api/refusals.js';
-import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../changes/links.js';
-import { setThroughStdin } from '../changes/secret-parameter.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { json, text } from '../cli/flags/input.js';
-import { nothing, type Result } from '../format/result.js';
-import { hideInJson, isSecretKey } from '../text/hide-secrets.js';
+import { putGlobalParameter } from '../api/parameters.ts';
+import { withRefusalExitCode } from '../api/refusals.ts';
+import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../changes/links.ts';
+import { setThroughStdin } from '../changes/secret-parameter.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { json, text } from '../cli/flags/input.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hideInJson, isSecretKey } from '../text/hide-secrets.ts';
 
 export default class SetGlobalParameter extends BaseCommand<typeof SetGlobalParameter> {
   static override readonly section = 'parameters';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
 
 const levels = ['debug', 'info', 'notice', 'warning', 'error', 'critical', 'alert', 'emergency', 'none'];
 

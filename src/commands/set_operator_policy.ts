@@ -1,11 +1,11 @@
-import { parsePolicy, putPolicy } from '../api/policies.js';
-import { explainRefusedPolicy, lossesOfSetting } from '../changes/policy-writes.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { naming } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { operatorPolicyDefinition, policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
+import { parsePolicy, putPolicy } from '../api/policies.ts';
+import { explainRefusedPolicy, lossesOfSetting } from '../changes/policy-writes.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { naming } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { operatorPolicyDefinition, policyArguments, policyBanner, policyOptions } from '../cli/flags/topology.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
 
 export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPolicy> {
   static override readonly section = 'policies';
@@ -36,7 +36,7 @@ export default class SetOperatorPolicy extends BaseCommand<typeof SetOperatorPol
     const { cluster, args, flags, version } = this;
     const policy = parsePolicy({ args, flags });
     if (flags['dry-run']) {
-      const { dryRunPolicy } = await import('../definitions/dry-run.js');
+      const { dryRunPolicy } = await import('../definitions/dry-run.ts');
       return dryRunPolicy(this.context, 'operator_policies', policy);
     }
     const put = putPolicy(cluster.api, flags.vhost, args.name, policy, 'operator-policies');

@@ -1,18 +1,18 @@
-import type { JsonCommandArgument } from '../api/json.js';
-import { putParameter } from '../api/parameters.js';
-import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
-import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../changes/links.js';
-import { lossesOfParameter, unlessInvalid } from '../changes/policy-writes.js';
-import { setThroughStdin } from '../changes/secret-parameter.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
-import { json, jsonText, text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { fallBackIfForbidden } from '../cluster/fallback.js';
-import { nothing, type Result } from '../format/result.js';
-import type { Loss } from '../queues/loss.js';
-import { hideInJson } from '../text/hide-secrets.js';
-import { readText } from '../text/text-lines.js';
+import type { JsonCommandArgument } from '../api/json.ts';
+import { putParameter } from '../api/parameters.ts';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.ts';
+import { hasPassword, parseParameterValue, valueInBanner, withoutPasswords } from '../changes/links.ts';
+import { lossesOfParameter, unlessInvalid } from '../changes/policy-writes.ts';
+import { setThroughStdin } from '../changes/secret-parameter.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import { json, jsonText, text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { fallBackIfForbidden } from '../cluster/fallback.ts';
+import { nothing, type Result } from '../format/result.ts';
+import type { Loss } from '../queues/loss.ts';
+import { hideInJson } from '../text/hide-secrets.ts';
+import { readText } from '../text/text-lines.ts';
 
 export default class SetParameter extends BaseCommand<typeof SetParameter> {
   static override readonly section = 'parameters';
@@ -45,7 +45,7 @@ export default class SetParameter extends BaseCommand<typeof SetParameter> {
     const parameter = unlessInvalid(() => this.#parameter(given));
     if (parameter === undefined) return [];
     if (parameter.component !== 'shovel') return lossesOfParameter(this.context, parameter, httpError);
-    const { shovelLosses } = await import('../queues/rules/shovel-losses.js');
+    const { shovelLosses } = await import('../queues/rules/shovel-losses.ts');
     const evaluate = (expression: string) => evaluateOnAnyNode(this.context, { expression, httpError, isQuick: true });
     return shovelLosses(this.cluster, parameter.vhost, parameter, httpError === undefined ? {} : { evaluate });
   }

@@ -1,16 +1,16 @@
-import { explainRejectedPermission, putPermission } from '../api/permissions.js';
-import { isFound, mapNotFound, noSuchUser } from '../api/refusals.js';
-import { getUser } from '../api/users.js';
-import { getVhost, listVhosts } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import { DataError, NotOverHttp, Unavailable } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { permissionLosses } from '../losses/permission-losses.js';
-import type { Loss } from '../queues/loss.js';
-import { permissionChangeText } from '../versions/permission-changes.js';
+import { explainRejectedPermission, putPermission } from '../api/permissions.ts';
+import { isFound, mapNotFound, noSuchUser } from '../api/refusals.ts';
+import { getUser } from '../api/users.ts';
+import { getVhost, listVhosts } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { withPartialProgress } from '../cluster/explain-errors.ts';
+import { DataError, NotOverHttp, Unavailable } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { permissionLosses } from '../losses/permission-losses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { permissionChangeText } from '../versions/permission-changes.ts';
 
 export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermissionsGlobally> {
   static override readonly section = 'access_control';

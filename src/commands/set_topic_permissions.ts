@@ -1,11 +1,11 @@
-import { explainRejectedPermission, putTopicPermission } from '../api/permissions.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { nothing, type Result } from '../format/result.js';
-import { permissionLosses } from '../losses/permission-losses.js';
-import type { Loss } from '../queues/loss.js';
-import { permissionChangeText } from '../versions/permission-changes.js';
+import { explainRejectedPermission, putTopicPermission } from '../api/permissions.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { permissionLosses } from '../losses/permission-losses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { permissionChangeText } from '../versions/permission-changes.ts';
 
 export default class SetTopicPermissions extends BaseCommand<typeof SetTopicPermissions> {
   static override readonly section = 'access_control';

@@ -1,11 +1,11 @@
-import { parseObjectArgument } from '../api/json.js';
-import { type LimitValues, putUserLimit } from '../api/limits.js';
-import { mapNotFound, noSuchUser, withRefusalExitCode } from '../api/refusals.js';
-import { getUser } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { json, text } from '../cli/flags/input.js';
-import { explainUnsupportedUserLimits } from '../cluster/explain-errors.js';
-import { nothing, type Result } from '../format/result.js';
+import { parseObjectArgument } from '../api/json.ts';
+import { type LimitValues, putUserLimit } from '../api/limits.ts';
+import { mapNotFound, noSuchUser, withRefusalExitCode } from '../api/refusals.ts';
+import { getUser } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { json, text } from '../cli/flags/input.ts';
+import { explainUnsupportedUserLimits } from '../cluster/explain-errors.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class SetUserLimits extends BaseCommand<typeof SetUserLimits> {
   static override readonly section = 'user_management';

@@ -1,10 +1,10 @@
-import { noSuchUser } from '../api/refusals.js';
-import { changeUser, existingPasswordFields, withPassword } from '../api/users.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, words } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { noSuchUser } from '../api/refusals.ts';
+import { changeUser, existingPasswordFields, withPassword } from '../api/users.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, words } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 /** rabbit_auth_backend_internal MAX_USER_TAGS. */
 const maxTags = 32;

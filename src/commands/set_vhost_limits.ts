@@ -1,10 +1,10 @@
-import { parseObjectArgument } from '../api/json.js';
-import { putVhostLimits } from '../api/limits.js';
-import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.js';
-import { getVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { json, vhost } from '../cli/flags/input.js';
-import { nothing, type Result } from '../format/result.js';
+import { parseObjectArgument } from '../api/json.ts';
+import { putVhostLimits } from '../api/limits.ts';
+import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.ts';
+import { getVhost } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { json, vhost } from '../cli/flags/input.ts';
+import { nothing, type Result } from '../format/result.ts';
 
 export default class SetVhostLimits extends BaseCommand<typeof SetVhostLimits> {
   static override readonly section = 'virtual_hosts';

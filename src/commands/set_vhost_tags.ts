@@ -1,10 +1,10 @@
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, words } from '../cli/flags/input.js';
-import { changeVhost } from '../cluster/vhosts.js';
-import { NotOverHttp } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, words } from '../cli/flags/input.ts';
+import { changeVhost } from '../cluster/vhosts.ts';
+import { NotOverHttp } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class SetVhostTags extends BaseCommand<typeof SetVhostTags> {
   static override readonly section = 'virtual_hosts';

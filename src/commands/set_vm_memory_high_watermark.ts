@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 import {
   argument,
   forwardsParsed,
@@ -9,9 +9,9 @@ import {
   requireArgument,
   text,
   throwBadArgument,
-} from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import { parsePercentage, rounded } from '../text/quantities.js';
+} from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import { parsePercentage, rounded } from '../text/quantities.ts';
 
 export default class SetVmMemoryHighWatermark extends NodeToolCommand<typeof SetVmMemoryHighWatermark> {
   static override readonly section = 'configuration';

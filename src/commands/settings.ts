@@ -1,10 +1,10 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { option, rabbitctlOnly } from '../cli/flags/input.js';
-import type { PasswordSource, Setting, TokenSource } from '../config/layer.js';
-import type { NodeSettings } from '../config/node-settings.js';
-import type { Settings as ResolvedSettings } from '../config/settings.js';
-import { type Result, value } from '../format/result.js';
-import { hideLogin } from '../text/hide-secrets.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { option, rabbitctlOnly } from '../cli/flags/input.ts';
+import type { PasswordSource, Setting, TokenSource } from '../config/layer.ts';
+import type { NodeSettings } from '../config/node-settings.ts';
+import type { Settings as ResolvedSettings } from '../config/settings.ts';
+import { type Result, value } from '../format/result.ts';
+import { hideLogin } from '../text/hide-secrets.ts';
 
 export default class Settings extends BaseCommand<typeof Settings> {
   static override readonly section = 'help';
@@ -22,7 +22,7 @@ export default class Settings extends BaseCommand<typeof Settings> {
 
   async run(): Promise<Result> {
     if (this.flags.import !== undefined) {
-      const { importRabbitmqadminConf } = await import('../config/rabbitmqadmin/convert.js');
+      const { importRabbitmqadminConf } = await import('../config/rabbitmqadmin/convert.ts');
       return value((await importRabbitmqadminConf(this.flags.import)).trimEnd());
     }
     return {

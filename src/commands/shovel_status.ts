@@ -1,12 +1,12 @@
-import { formatLastChanged, listShovels, type Shovel } from '../api/links.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { fallBackIfPluginDisabled } from '../cluster/fallback.js';
-import { closedVhostsGap, hiddenVhostsGap, reportHidden, vhostsOfHiddenShovels } from '../cluster/visibility.js';
-import { NotOverHttp } from '../errors.js';
-import type { Properties, Term } from '../format/erlang/term.js';
-import type { Result } from '../format/result.js';
-import { mapsAsRows } from '../lists/rows-over-http.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { formatLastChanged, listShovels, type Shovel } from '../api/links.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { fallBackIfPluginDisabled } from '../cluster/fallback.ts';
+import { closedVhostsGap, hiddenVhostsGap, reportHidden, vhostsOfHiddenShovels } from '../cluster/visibility.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Properties, Term } from '../format/erlang/term.ts';
+import type { Result } from '../format/result.ts';
+import { mapsAsRows } from '../lists/rows-over-http.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class ShovelStatus extends BaseCommand<typeof ShovelStatus> {
   static override readonly section = 'plugin';

@@ -1,11 +1,11 @@
-import { noSuchMember, shrinkOnNode } from '../api/queues.js';
-import { mapNotFound } from '../api/refusals.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.js';
-import { flag, text } from '../cli/flags/input.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { noSuchMember, shrinkOnNode } from '../api/queues.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { runWithUnknownOutcome } from '../cli/fallback/unknown-outcome.ts';
+import { flag, text } from '../cli/flags/input.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class Shrink extends BaseCommand<typeof Shrink> {
   static override readonly section = 'cluster_management';

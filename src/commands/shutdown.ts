@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
 
 export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
   static override readonly section = 'node_management';
@@ -18,6 +18,6 @@ export default class Shutdown extends NodeToolCommand<typeof Shutdown> {
   static override examples = ['rabbitctl -n rabbit@mq1 shutdown'];
 
   override async sideEffects() {
-    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
+    return (await import('../losses/stop-side-effects.ts')).stopSideEffects(this.context, 'stop');
   }
 }

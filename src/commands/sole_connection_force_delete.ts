@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { ifExists } from '../cli/flags/scripts.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { ifExists } from '../cli/flags/scripts.ts';
 
 export default class SoleConnectionForceDelete extends NodeToolCommand<typeof SoleConnectionForceDelete> {
   static override readonly section = 'operations';

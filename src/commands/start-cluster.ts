@@ -1,11 +1,11 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
-import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { rollingArguments } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { startClusterSpec } from '../operations/start-cluster/spec.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation } from '../runs/runner/dispatch.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { rollingArguments } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { startClusterSpec } from '../operations/start-cluster/spec.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { operation } from '../runs/runner/dispatch.ts';
 
 export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override readonly section = 'whole_cluster';

@@ -1,8 +1,8 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { ownerSshTo, runDetection } from '../cli/declaration/access.js';
-import { rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
-import { customCommandFlags } from '../cli/flags/operations.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { ownerSshTo, runDetection } from '../cli/declaration/access.ts';
+import { rabbitctlOnly, seconds, text } from '../cli/flags/input.ts';
+import { customCommandFlags } from '../cli/flags/operations.ts';
+import type { Result } from '../format/result.ts';
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
   static override readonly section = 'whole_cluster';
@@ -27,6 +27,6 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/start-stop-node/start-stop.js')).startNode(this.context);
+    return (await import('../operations/start-stop-node/start-stop.ts')).startNode(this.context);
   }
 }

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class StartApp extends NodeToolCommand<typeof StartApp> {
   static override readonly section = 'node_management';

@@ -1,14 +1,14 @@
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { oneOf } from '../cli/flags/input.js';
-import { PartlyOverHttp } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { oneOf } from '../cli/flags/input.ts';
+import { PartlyOverHttp } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 import {
   bytesPerUnit,
   gatherNodeStatus,
   type MemoryUnit,
   nodeStatusJson,
   nodeStatusText,
-} from '../status/node-status.js';
+} from '../status/node-status.ts';
 
 export default class Status extends BaseCommand<typeof Status> {
   static override readonly section = 'observability_and_health_checks';

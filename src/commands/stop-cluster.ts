@@ -1,11 +1,11 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo, ownerSshTo } from '../cli/declaration/access.js';
-import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.js';
-import { rollingArguments, rollingFlags } from '../cli/flags/rolling.js';
-import type { Result } from '../format/result.js';
-import { stopClusterSpec } from '../operations/stop-cluster/spec.js';
-import { checkOptions } from '../runs/options/operation-flags.js';
-import { operation } from '../runs/runner/dispatch.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import type { Result } from '../format/result.ts';
+import { stopClusterSpec } from '../operations/stop-cluster/spec.ts';
+import { checkOptions } from '../runs/options/operation-flags.ts';
+import { operation } from '../runs/runner/dispatch.ts';
 
 export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override readonly section = 'whole_cluster';

@@ -1,9 +1,9 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { ownerSshTo, runDetection } from '../cli/declaration/access.js';
-import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.js';
-import { customCommandFlags, keepConnections, overrideFlags } from '../cli/flags/operations.js';
-import { allowing, stopOverrides } from '../cluster/stored-runs/run-options.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { ownerSshTo, runDetection } from '../cli/declaration/access.ts';
+import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.ts';
+import { customCommandFlags, keepConnections, overrideFlags } from '../cli/flags/operations.ts';
+import { allowing, stopOverrides } from '../cluster/stored-runs/run-options.ts';
+import type { Result } from '../format/result.ts';
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
@@ -35,6 +35,6 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../operations/start-stop-node/start-stop.js')).stopNode(this.context);
+    return (await import('../operations/start-stop-node/start-stop.ts')).stopNode(this.context);
   }
 }

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { flag, optional, text } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { flag, optional, text } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
 
 export default class Stop extends NodeToolCommand<typeof Stop> {
   static override readonly section = 'node_management';
@@ -16,6 +16,6 @@ export default class Stop extends NodeToolCommand<typeof Stop> {
   static override examples = ['rabbitctl -n rabbit@mq1 stop'];
 
   override async sideEffects() {
-    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
+    return (await import('../losses/stop-side-effects.ts')).stopSideEffects(this.context, 'stop');
   }
 }

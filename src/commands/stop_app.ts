@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
 
 export default class StopApp extends NodeToolCommand<typeof StopApp> {
   static override readonly section = 'node_management';
@@ -14,6 +14,6 @@ export default class StopApp extends NodeToolCommand<typeof StopApp> {
   static override examples = ['rabbitctl -n rabbit@mq2 stop_app'];
 
   override async sideEffects() {
-    return (await import('../losses/stop-side-effects.js')).stopSideEffects(this.context, 'stop');
+    return (await import('../losses/stop-side-effects.ts')).stopSideEffects(this.context, 'stop');
   }
 }

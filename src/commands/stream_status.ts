@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, text, vhost } from '../cli/flags/input.js';
-import { NotOverHttp } from '../errors.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, text, vhost } from '../cli/flags/input.ts';
+import { NotOverHttp } from '../errors.ts';
+import type { Result } from '../format/result.ts';
 
 export default class StreamStatus extends BaseCommand<typeof StreamStatus> {
   static override readonly section = 'observability_and_health_checks';

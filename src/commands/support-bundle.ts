@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { duration, text } from '../cli/flags/input.js';
-import { clientVersion } from '../cli/process/program.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { duration, text } from '../cli/flags/input.ts';
+import { clientVersion } from '../cli/process/program.ts';
+import type { Result } from '../format/result.ts';
 
 export default class SupportBundle extends BaseCommand<typeof SupportBundle> {
   static override readonly section = 'whole_cluster';
@@ -26,6 +26,6 @@ export default class SupportBundle extends BaseCommand<typeof SupportBundle> {
   // Loads the implementation lazily.
   async run(): Promise<Result> {
     const { version } = await clientVersion();
-    return (await import('../support/support-bundle.js')).runSupportBundle(this.context, version);
+    return (await import('../support/support-bundle.ts')).runSupportBundle(this.context, version);
   }
 }

@@ -1,4 +1,4 @@
-import { NodeToolCommand } from '../cli/base-command.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
 
 export default class SuspendListeners extends NodeToolCommand<typeof SuspendListeners> {
   static override readonly section = 'operations';

@@ -1,12 +1,12 @@
-import { getQueue, synchroniseQueue } from '../api/queues.js';
-import { mapNotFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { text, vhost } from '../cli/flags/input.js';
-import { noSuchQueue } from '../cluster/explain-errors.js';
-import { DataError, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { declareQuorumCommand } from '../queues/mirroring.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { getQueue, synchroniseQueue } from '../api/queues.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text, vhost } from '../cli/flags/input.ts';
+import { noSuchQueue } from '../cluster/explain-errors.ts';
+import { DataError, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { declareQuorumCommand } from '../queues/mirroring.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class SyncQueue extends BaseCommand<typeof SyncQueue> {
   static override readonly section = 'replication';

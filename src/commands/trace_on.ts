@@ -1,9 +1,9 @@
-import { isFound } from '../api/refusals.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { vhost } from '../cli/flags/input.js';
-import { okValue } from '../cli/printing/ok-value.js';
-import { changeVhost } from '../cluster/vhosts.js';
-import type { Result } from '../format/result.js';
+import { isFound } from '../api/refusals.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { vhost } from '../cli/flags/input.ts';
+import { okValue } from '../cli/printing/ok-value.ts';
+import { changeVhost } from '../cluster/vhosts.ts';
+import type { Result } from '../format/result.ts';
 
 export default class TraceOn extends BaseCommand<typeof TraceOn> {
   static override readonly section = 'virtual_hosts';

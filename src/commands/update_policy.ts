@@ -1,14 +1,14 @@
-import { printJson } from '../api/json.js';
-import { changeMatches, type Match, requireNameOrPattern } from '../changes/change-matches.js';
-import { policyLosses } from '../changes/policy-writes.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { flag, integer, naming, optional, optionalVhost, rabbitctlOnly, text } from '../cli/flags/input.js';
-import { allowMessageLoss } from '../cli/flags/scripts.js';
-import { settingFlags } from '../cli/flags/settings.js';
-import { pattern } from '../cli/flags/topology.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { policyKeys } from '../versions/refusals/accepted-keys.js';
+import { printJson } from '../api/json.ts';
+import { changeMatches, type Match, requireNameOrPattern } from '../changes/change-matches.ts';
+import { policyLosses } from '../changes/policy-writes.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { flag, integer, naming, optional, optionalVhost, rabbitctlOnly, text } from '../cli/flags/input.ts';
+import { allowMessageLoss } from '../cli/flags/scripts.ts';
+import { settingFlags } from '../cli/flags/settings.ts';
+import { pattern } from '../cli/flags/topology.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { policyKeys } from '../versions/refusals/accepted-keys.ts';
 
 export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
   static override readonly section = 'policies';
@@ -49,7 +49,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
 
   async run(): Promise<Result> {
     const { cluster, args, flags, outputFormat, note, confirm, acceptSideEffects } = this.context;
-    const { planPolicyUpdates } = await import('../definitions/policy-updates.js');
+    const { planPolicyUpdates } = await import('../definitions/policy-updates.ts');
     const { updates, changesReach, writes } = await planPolicyUpdates(cluster, note, {
       name: args.name,
       pattern: flags.pattern,

@@ -1,12 +1,12 @@
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { protectVhost } from '../api/vhosts.js';
-import { type Banner, BaseCommand, type Needs } from '../cli/base-command.js';
-import { option, optionalFlag, text } from '../cli/flags/input.js';
-import { checkQueueType, defaultQueueType } from '../cli/flags/queues.js';
-import { changeVhost } from '../cluster/vhosts.js';
-import { NotOverHttp, UsageError } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { protectVhost } from '../api/vhosts.ts';
+import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { option, optionalFlag, text } from '../cli/flags/input.ts';
+import { checkQueueType, defaultQueueType } from '../cli/flags/queues.ts';
+import { changeVhost } from '../cluster/vhosts.ts';
+import { NotOverHttp, UsageError } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export default class UpdateVhostMetadata extends BaseCommand<typeof UpdateVhostMetadata> {
   static override readonly section = 'virtual_hosts';

@@ -1,10 +1,10 @@
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { text } from '../cli/flags/input.js';
-import { noSuchCluster } from '../config/choose-target.js';
-import { configPath } from '../config/config-file.js';
-import { EditableConfig } from '../config/editable-config.js';
-import { overridingVariable } from '../config/flags-and-env.js';
-import { type Result, value } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { text } from '../cli/flags/input.ts';
+import { noSuchCluster } from '../config/choose-target.ts';
+import { configPath } from '../config/config-file.ts';
+import { EditableConfig } from '../config/editable-config.ts';
+import { overridingVariable } from '../config/flags-and-env.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class UseCluster extends BaseCommand<typeof UseCluster> {
   static override readonly section = 'help';

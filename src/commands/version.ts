@@ -1,10 +1,10 @@
-import { getOverview } from '../api/overview.js';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { onManyNodes } from '../cli/declaration/many-nodes.js';
-import { flag, rabbitctlOnly } from '../cli/flags/input.js';
-import { type ClientVersion, clientVersion } from '../cli/process/program.js';
-import { UsageError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
+import { getOverview } from '../api/overview.ts';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { onManyNodes } from '../cli/declaration/many-nodes.ts';
+import { flag, rabbitctlOnly } from '../cli/flags/input.ts';
+import { type ClientVersion, clientVersion } from '../cli/process/program.ts';
+import { UsageError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
 
 export default class Version extends BaseCommand<typeof Version> {
   static override readonly section = 'help';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../cli/base-command.js';
-import { integer, optional, text } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
+import { NodeToolCommand } from '../cli/base-command.ts';
+import { integer, optional, text } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
 
 export default class Wait extends NodeToolCommand<typeof Wait> {
   static override readonly section = 'node_management';

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
-import { BaseCommand, type Needs } from '../cli/base-command.js';
-import { httpTo } from '../cli/declaration/access.js';
-import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly } from '../cli/flags/input.js';
-import { UsageError } from '../errors.js';
-import type { Result } from '../format/result.js';
+import { BaseCommand, type Needs } from '../cli/base-command.ts';
+import { httpTo } from '../cli/declaration/access.ts';
+import { duration, type OptionFlag, option, parsedOption, rabbitctlOnly } from '../cli/flags/input.ts';
+import { UsageError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
 
 /** How fast a recording is played. */
 const speed: OptionFlag<number | undefined> = rabbitctlOnly(
@@ -72,6 +72,6 @@ export default class Watch extends BaseCommand<typeof Watch> {
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../watch/run-watch.js')).runWatch(this.context);
+    return (await import('../watch/run-watch.ts')).runWatch(this.context);
   }
 }

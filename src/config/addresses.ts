@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
-import { DataError, type ErrorFacts } from '../errors.js';
-import { accountName } from '../system/account.js';
-import { programFile } from '../system/platform.js';
-import { commandHere } from '../text/advice.js';
-import type { PasswordSource, UsernameSource } from './layer.js';
-import type { LocalBroker } from './local-broker.js';
+import { DataError, type ErrorFacts } from '../errors.ts';
+import { accountName } from '../system/account.ts';
+import { programFile } from '../system/platform.ts';
+import { commandHere } from '../text/advice.ts';
+import type { PasswordSource, UsernameSource } from './layer.ts';
+import type { LocalBroker } from './local-broker.ts';
 
 /** The machine that this process runs on. */
 export interface LocalMachine {

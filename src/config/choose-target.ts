@@ -1,6 +1,6 @@
-import { ConfigError, DataError } from '../errors.js';
-import { connectHelp } from '../text/advice.js';
-import { nearest, sortBySimilarity } from '../text/nearest.js';
+import { ConfigError, DataError } from '../errors.ts';
+import { connectHelp } from '../text/advice.ts';
+import { nearest, sortBySimilarity } from '../text/nearest.ts';
 import {
   completeNodeName,
   hostOf,
@@ -8,10 +8,10 @@ import {
   type LocalMachine,
   matchingNode,
   refuseAddressAsNode,
-} from './addresses.js';
-import { type ClusterEntry, type Config, defaultConfigFile } from './config-file.js';
-import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.js';
-import type { Layer, Setting } from './layer.js';
+} from './addresses.ts';
+import { type ClusterEntry, type Config, defaultConfigFile } from './config-file.ts';
+import { type Environment, readVariable, type SettingsFlags } from './flags-and-env.ts';
+import type { Layer, Setting } from './layer.ts';
 
 /** The cluster entry and the node that a command line targets. */
 export interface TargetChoice {

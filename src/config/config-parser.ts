@@ -1,7 +1,7 @@
-import { tlsVersions } from '../api/api-settings.js';
-import { nearest } from '../text/nearest.js';
-import { isFullName, passwordIn, splitUrl } from './addresses.js';
-import type { ClusterEntry, Config } from './config-file.js';
+import { tlsVersions } from '../api/api-settings.ts';
+import { nearest } from '../text/nearest.ts';
+import { isFullName, passwordIn, splitUrl } from './addresses.ts';
+import type { ClusterEntry, Config } from './config-file.ts';
 import {
   ConfigSection,
   passwordKeys,
@@ -10,8 +10,8 @@ import {
   readUsernameSource,
   tokenKeys,
   usernameKeys,
-} from './config-section.js';
-import { findThresholdProblem, parseThreshold, thresholdNames, thresholdSyntax } from './health-thresholds.js';
+} from './config-section.ts';
+import { findThresholdProblem, parseThreshold, thresholdNames, thresholdSyntax } from './health-thresholds.ts';
 import {
   type ApiValues,
   emptyLayer,
@@ -21,8 +21,8 @@ import {
   type PartialSettings,
   type SshValues,
   withOrigins,
-} from './layer.js';
-import { lineFinder, parseToml } from './toml.js';
+} from './layer.ts';
+import { lineFinder, parseToml } from './toml.ts';
 
 /**
  * Parses and validates the text of a config file. Throws ConfigError with file and line, plus the column for a syntax

@@ -1,11 +1,11 @@
 import { dirname, resolve } from 'node:path';
-import { ConfigError } from '../errors.js';
-import { isWindowsNull, nullDevice } from '../system/platform.js';
-import { nearest } from '../text/nearest.js';
-import { parseDuration } from '../text/quantities.js';
-import type { OAuthClient, PasswordSource, SecretSource, TokenSource, UsernameSource } from './layer.js';
-import { isTable, type Table } from './toml.js';
-import { expandHome } from './user-files.js';
+import { ConfigError } from '../errors.ts';
+import { isWindowsNull, nullDevice } from '../system/platform.ts';
+import { nearest } from '../text/nearest.ts';
+import { parseDuration } from '../text/quantities.ts';
+import type { OAuthClient, PasswordSource, SecretSource, TokenSource, UsernameSource } from './layer.ts';
+import { isTable, type Table } from './toml.ts';
+import { expandHome } from './user-files.ts';
 
 export interface ConfigSource {
   readonly file: string;

@@ -1,8 +1,8 @@
-import { type TlsVersion, tlsVersions } from '../api/api-settings.js';
-import { ConfigError, UsageError } from '../errors.js';
-import { parseDuration } from '../text/quantities.js';
-import { variableText } from '../text/text-lines.js';
-import { isLoopback, parseSshTarget, passwordIn, splitUrl, suggestUrl } from './addresses.js';
+import { type TlsVersion, tlsVersions } from '../api/api-settings.ts';
+import { ConfigError, UsageError } from '../errors.ts';
+import { parseDuration } from '../text/quantities.ts';
+import { variableText } from '../text/text-lines.ts';
+import { isLoopback, parseSshTarget, passwordIn, splitUrl, suggestUrl } from './addresses.ts';
 import {
   type Layer,
   maxTimeoutSeconds,
@@ -10,7 +10,7 @@ import {
   type Setting,
   type TokenSource,
   withOrigins,
-} from './layer.js';
+} from './layer.ts';
 
 /** The global flags that provide settings, as given on the command line. */
 export interface SettingsFlags {

@@ -1,4 +1,4 @@
-import { parseDuration, parseNumber, parsePercentage, parseSize } from '../text/quantities.js';
+import { parseDuration, parseNumber, parsePercentage, parseSize } from '../text/quantities.ts';
 
 /** The values at which a finding becomes a warning or critical; undefined means never. */
 export interface Threshold {

@@ -1,5 +1,5 @@
-import type { TlsVersion } from '../api/api-settings.js';
-import type { ThresholdName, ThresholdValues } from './health-thresholds.js';
+import type { TlsVersion } from '../api/api-settings.ts';
+import type { ThresholdName, ThresholdValues } from './health-thresholds.ts';
 
 /** A value, and where it came from: `flag --url`, `environment RABBITCTL_URL`, `clusters.prod in FILE:7`, `built in`. */
 export interface Setting<T> {

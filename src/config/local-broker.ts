@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { decodeAsciiFormat } from '../text/text-lines.js';
-import { type Environment, readVariable } from './flags-and-env.js';
+import { decodeAsciiFormat } from '../text/text-lines.ts';
+import { type Environment, readVariable } from './flags-and-env.ts';
 
 /** The RabbitMQ installation on this machine, as its node tools see it. */
 export interface LocalBroker {

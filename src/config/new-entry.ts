@@ -1,17 +1,17 @@
 import { existsSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { DataError, UsageError } from '../errors.js';
-import { writingFile } from '../system/file-error.js';
-import { type Config, defaultConfigFile } from './config-file.js';
-import { EditableConfig } from './editable-config.js';
-import { type Environment, environmentLayer, flagLayer, type SettingsFlags } from './flags-and-env.js';
-import type { PasswordSource, TokenSource } from './layer.js';
-import { firstSetting } from './node-settings.js';
-import { writePrivate } from './private-file.js';
-import { readSecretFile } from './secrets.js';
-import { isTable, type Table } from './toml.js';
-import { expandHome } from './user-files.js';
+import { DataError, UsageError } from '../errors.ts';
+import { writingFile } from '../system/file-error.ts';
+import { type Config, defaultConfigFile } from './config-file.ts';
+import { EditableConfig } from './editable-config.ts';
+import { type Environment, environmentLayer, flagLayer, type SettingsFlags } from './flags-and-env.ts';
+import type { PasswordSource, TokenSource } from './layer.ts';
+import { firstSetting } from './node-settings.ts';
+import { writePrivate } from './private-file.ts';
+import { readSecretFile } from './secrets.ts';
+import { isTable, type Table } from './toml.ts';
+import { expandHome } from './user-files.ts';
 
 /** The keys of `[clusters.NAME]`. An undefined value is not written. */
 export interface EntryKeys extends Table {

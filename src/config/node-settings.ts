@@ -1,7 +1,7 @@
-import type { TlsVersion } from '../api/api-settings.js';
-import { DataError } from '../errors.js';
-import { hostOf, isThisMachine, type LocalMachine, shortHost, withPort } from './addresses.js';
-import { type Environment, environmentProxy } from './flags-and-env.js';
+import type { TlsVersion } from '../api/api-settings.ts';
+import { DataError } from '../errors.ts';
+import { hostOf, isThisMachine, type LocalMachine, shortHost, withPort } from './addresses.ts';
+import { type Environment, environmentProxy } from './flags-and-env.ts';
 import type {
   ApiValues,
   Layer,
@@ -11,8 +11,8 @@ import type {
   SshValues,
   TokenSource,
   UsernameSource,
-} from './layer.js';
-import type { Settings } from './settings.js';
+} from './layer.ts';
+import type { Settings } from './settings.ts';
 
 /** How one node is reached; each value with its origin. */
 export interface NodeSettings {

@@ -1,11 +1,11 @@
-import { basicAuthHeader } from '../api/authorization.js';
-import { NoTokenNow } from '../api/errors.js';
-import { sendWebRequest, type WebResponse } from '../api/web-request.js';
-import { type ErrorFacts, NotPermitted } from '../errors.js';
-import { environmentProxy } from './flags-and-env.js';
-import type { OAuthClient } from './layer.js';
-import { isToken, readSecretFromSource } from './secrets.js';
-import type { ProcessContext } from './settings.js';
+import { basicAuthHeader } from '../api/authorization.ts';
+import { NoTokenNow } from '../api/errors.ts';
+import { sendWebRequest, type WebResponse } from '../api/web-request.ts';
+import { type ErrorFacts, NotPermitted } from '../errors.ts';
+import { environmentProxy } from './flags-and-env.ts';
+import type { OAuthClient } from './layer.ts';
+import { isToken, readSecretFromSource } from './secrets.ts';
+import type { ProcessContext } from './settings.ts';
 
 type Form = Readonly<Record<string, string>>;
 

@@ -1,13 +1,13 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NoTokenNow } from '../api/errors.js';
-import { Interrupted, NotPermitted, UsageError } from '../errors.js';
-import type { OAuthClient } from './layer.js';
-import { OAuthRefused, type TokenGrant, TokenServer } from './oauth-server.js';
-import { cacheDirectory, readPrivate, writePrivate } from './private-file.js';
-import { isToken } from './secrets.js';
-import type { ProcessContext } from './settings.js';
+import { NoTokenNow } from '../api/errors.ts';
+import { Interrupted, NotPermitted, UsageError } from '../errors.ts';
+import type { OAuthClient } from './layer.ts';
+import { OAuthRefused, type TokenGrant, TokenServer } from './oauth-server.ts';
+import { cacheDirectory, readPrivate, writePrivate } from './private-file.ts';
+import { isToken } from './secrets.ts';
+import type { ProcessContext } from './settings.ts';
 
 /**
  * Returns the cached token unless it has expired or was refused, else a new one from the token server.

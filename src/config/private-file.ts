@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { chmod, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { homeDirectory } from '../system/account.js';
-import { makePrivateDirectory } from '../system/make-folder.js';
-import { isWindows, windowsFolder } from '../system/platform.js';
-import type { Environment } from './flags-and-env.js';
+import { homeDirectory } from '../system/account.ts';
+import { makePrivateDirectory } from '../system/make-folder.ts';
+import { isWindows, windowsFolder } from '../system/platform.ts';
+import type { Environment } from './flags-and-env.ts';
 
 /**
  * Returns `$XDG_CACHE_HOME/rabbitctl`. Ignores a relative path, as the XDG specification requires.

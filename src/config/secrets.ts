@@ -1,10 +1,10 @@
-import { ConfigError, UsageError } from '../errors.js';
-import { isWindows } from '../system/platform.js';
-import { decodeFirstLine, secretVariableText } from '../text/text-lines.js';
-import type { Environment } from './flags-and-env.js';
-import type { PasswordSource, SecretSource, Setting, TokenSource, UsernameSource } from './layer.js';
-import type { ProcessContext } from './settings.js';
-import { describeErrno, readFileOrPipe, unreadable } from './user-files.js';
+import { ConfigError, UsageError } from '../errors.ts';
+import { isWindows } from '../system/platform.ts';
+import { decodeFirstLine, secretVariableText } from '../text/text-lines.ts';
+import type { Environment } from './flags-and-env.ts';
+import type { PasswordSource, SecretSource, Setting, TokenSource, UsernameSource } from './layer.ts';
+import type { ProcessContext } from './settings.ts';
+import { describeErrno, readFileOrPipe, unreadable } from './user-files.ts';
 
 /** The available ways to fetch a password. */
 export interface PasswordInputs {
@@ -115,7 +115,7 @@ export class Tokens {
         hint: configuredBy(origin),
       });
     }
-    const { oauthToken } = await import('./oauth-token.js');
+    const { oauthToken } = await import('./oauth-token.ts');
     return oauthToken(value.client, origin, this.#context, refusedToken);
   }
 }
@@ -171,8 +171,8 @@ async function secretIn(bytes: Uint8Array, name: string, origin: string): Promis
 
 async function commandOutput(argv: readonly string[], kind: string, origin: string): Promise<Buffer> {
   const [command = '', ...args] = argv;
-  const { spawn } = isWindows ? await import('../system/windows-program.js') : await import('node:child_process');
-  const { localStream } = await import('../ssh/terminal.js');
+  const { spawn } = isWindows ? await import('../system/windows-program.ts') : await import('node:child_process');
+  const { localStream } = await import('../ssh/terminal.ts');
   // Runs without a shell. Prompts on stderr (touch a key, enter a passphrase) reach the user.
   const child = spawn(command, args, {});
   const { promise, resolve, reject } = Promise.withResolvers<Buffer>();

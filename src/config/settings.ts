@@ -1,19 +1,19 @@
-import type { ApiSettings } from '../api/api-settings.js';
-import type { ManagementApi } from '../api/management-api.js';
-import type { ReportGap } from '../errors.js';
-import type { Host } from '../ssh/host.js';
-import { completeNodeName, isThisMachine, type LocalMachine } from './addresses.js';
-import { chooseTarget } from './choose-target.js';
-import type { ClusterEntry, Config } from './config-file.js';
-import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.js';
-import type { HealthValues, Layer, PartialSettings, Setting } from './layer.js';
-import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.js';
-import type { PasswordInputs, Passwords, Tokens } from './secrets.js';
+import type { ApiSettings } from '../api/api-settings.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { ReportGap } from '../errors.ts';
+import type { Host } from '../ssh/host.ts';
+import { completeNodeName, isThisMachine, type LocalMachine } from './addresses.ts';
+import { chooseTarget } from './choose-target.ts';
+import type { ClusterEntry, Config } from './config-file.ts';
+import { type Environment, environmentLayer, flagLayer, readVariable, type SettingsFlags } from './flags-and-env.ts';
+import type { HealthValues, Layer, PartialSettings, Setting } from './layer.ts';
+import { builtIn, firstSetting, type NodeSettings, nodeSettings } from './node-settings.ts';
+import type { PasswordInputs, Passwords, Tokens } from './secrets.ts';
 
-export type { LocalMachine } from './addresses.js';
-export type { Environment, SettingsFlags } from './flags-and-env.js';
-export type { Setting } from './layer.js';
-export type { NodeSettings } from './node-settings.js';
+export type { LocalMachine } from './addresses.ts';
+export type { Environment, SettingsFlags } from './flags-and-env.ts';
+export type { Setting } from './layer.ts';
+export type { NodeSettings } from './node-settings.ts';
 
 /** All settings that determine a command's target, each with its origin. */
 export interface Settings {

@@ -1,5 +1,5 @@
-import { ConfigError } from '../errors.js';
-import { hideInBrokenToml } from '../text/hide-secrets.js';
+import { ConfigError } from '../errors.ts';
+import { hideInBrokenToml } from '../text/hide-secrets.ts';
 
 export type Table = Readonly<Record<string, unknown>>;
 

@@ -1,9 +1,9 @@
 import { createReadStream, readFileSync, statSync } from 'node:fs';
-import { ConfigError, DataError } from '../errors.js';
-import { homeDirectory } from '../system/account.js';
-import { isWindows } from '../system/platform.js';
-import type { TextSource } from '../text/text-input.js';
-import { maxTextBytes, readBytes } from '../text/text-lines.js';
+import { ConfigError, DataError } from '../errors.ts';
+import { homeDirectory } from '../system/account.ts';
+import { isWindows } from '../system/platform.ts';
+import type { TextSource } from '../text/text-input.ts';
+import { maxTextBytes, readBytes } from '../text/text-lines.ts';
 
 /** Reads a file or pipe that a setting names. Throws `node:fs` errors, or DataError if it is too large. */
 export async function readFileOrPipe(file: string, source: TextSource): Promise<Buffer> {

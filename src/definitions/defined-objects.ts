@@ -1,18 +1,22 @@
-import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
-import { parseJson, printJson } from '../api/json.js';
-import { asRecord } from '../api/shapes.js';
-import { kindSpecs } from './document.js';
-import { LazyList } from './lazy-list.js';
-import { PackedMap } from './packed-map.js';
+import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.ts';
+import { parseJson, printJson } from '../api/json.ts';
+import { asRecord } from '../api/shapes.ts';
+import { kindSpecs } from './document.ts';
+import { LazyList } from './lazy-list.ts';
+import { PackedMap } from './packed-map.ts';
 
 /** An object in definitions. */
 export class DefinedObject {
-  constructor(
-    readonly kind: ObjectKind,
-    /** The object as the input has it. */
-    readonly record: Fields,
-    private readonly owner: DefinedObjects,
-  ) {}
+  readonly kind: ObjectKind;
+  /** The object as the input has it. */
+  readonly record: Fields;
+  private readonly owner: DefinedObjects;
+
+  constructor(kind: ObjectKind, record: Fields, owner: DefinedObjects) {
+    this.kind = kind;
+    this.record = record;
+    this.owner = owner;
+  }
 
   /** Undefined if the object is global or names no virtual host. */
   get vhost(): string | undefined {

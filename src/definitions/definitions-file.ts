@@ -3,11 +3,11 @@ import { createWriteStream, existsSync, rmSync } from 'node:fs';
 import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { CheckFailed, CliError, DataError, FileError } from '../errors.js';
-import type { PassThroughResult } from '../format/result.js';
-import { fileError } from '../system/file-error.js';
-import { decodeChunks } from '../text/text-input.js';
-import { JsonSyntaxError } from './json-scanner.js';
+import { CheckFailed, CliError, DataError, FileError } from '../errors.ts';
+import type { PassThroughResult } from '../format/result.ts';
+import { fileError } from '../system/file-error.ts';
+import { decodeChunks } from '../text/text-input.ts';
+import { JsonSyntaxError } from './json-scanner.ts';
 import {
   collectBytes,
   type DefinitionsFile,
@@ -17,7 +17,7 @@ import {
   refuseOversize,
   streamSource,
   textSource,
-} from './read-definitions.js';
+} from './read-definitions.ts';
 
 export interface OpenedDefinitions {
   readonly source: DefinitionsSource;
@@ -71,7 +71,7 @@ async function startsLikeObject({ name, chunks }: DefinitionsSource): Promise<bo
 
 /** Converts Erlang's external term format. Reads the whole input. */
 async function termAsJson(source: DefinitionsSource): Promise<DefinitionsSource> {
-  const { externalTermJson } = await import('../format/erlang/external-term-json.js');
+  const { externalTermJson } = await import('../format/erlang/external-term-json.ts');
   const bytes = await collectBytes(source);
   try {
     return textSource(

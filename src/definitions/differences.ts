@@ -1,14 +1,14 @@
 import { setImmediate } from 'node:timers/promises';
-import { type ObjectKind, objectKinds } from '../api/definitions.js';
-import { parseJson, printJson } from '../api/json.js';
-import { visible } from '../format/visible.js';
+import { type ObjectKind, objectKinds } from '../api/definitions.ts';
+import { parseJson, printJson } from '../api/json.ts';
+import { visible } from '../format/visible.ts';
 
-import { hideInJson } from '../text/hide-secrets.js';
-import { remembered } from '../text/remembered.js';
-import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.js';
-import { kindSpecs } from './document.js';
-import { LazyList } from './lazy-list.js';
-import { haveSamePassword } from './password-hash.js';
+import { hideInJson } from '../text/hide-secrets.ts';
+import { remembered } from '../text/remembered.ts';
+import { canonicalJson, type DefinedObject, type DefinedObjects } from './defined-objects.ts';
+import { kindSpecs } from './document.ts';
+import { LazyList } from './lazy-list.ts';
+import { haveSamePassword } from './password-hash.ts';
 
 /** An object that differs between two sets of definitions. */
 export interface Difference {

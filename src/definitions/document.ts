@@ -1,7 +1,7 @@
 // The kinds of objects in a parsed export of a cluster, and how to read and change them.
-import type { Fields, ObjectKind } from '../api/definitions.js';
-import type { Policy, PolicyKind } from '../api/policies.js';
-import { asRecord } from '../api/shapes.js';
+import type { Fields, ObjectKind } from '../api/definitions.ts';
+import type { Policy, PolicyKind } from '../api/policies.ts';
+import { asRecord } from '../api/shapes.ts';
 
 /** Returns the objects of one kind, or none if the document has no such list. */
 export function listOf(document: Fields, kind: ObjectKind): readonly Fields[] {

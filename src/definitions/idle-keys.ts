@@ -1,9 +1,9 @@
 // The keys of a policy that change nothing on an object, although the policy applies to it.
 
-import { printJson } from '../api/json.js';
-import type { Policy } from '../api/policies.js';
-import { keysFor, type PolicyTarget } from '../queues/policies.js';
-import { policyWins } from '../queues/rules/policy.js';
+import { printJson } from '../api/json.ts';
+import type { Policy } from '../api/policies.ts';
+import { keysFor, type PolicyTarget } from '../queues/policies.ts';
+import { policyWins } from '../queues/rules/policy.ts';
 
 interface Target extends PolicyTarget {
   readonly arguments: Readonly<Record<string, unknown>>;

@@ -1,20 +1,20 @@
 // What an import costs besides the effects of its policies.
 
-import type { Fields } from '../api/definitions.js';
-import { getListeners, type Listener } from '../api/overview.js';
-import { listParameters } from '../api/parameters.js';
-import { emptyIfNotFound } from '../api/refusals.js';
-import { asRecord } from '../api/shapes.js';
-import { type Exchange, hasVoidValue, listBindings } from '../api/topology.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { hostOf, isLocalhost } from '../config/addresses.js';
-import type { Loss } from '../queues/loss.js';
-import { shovelLosses } from '../queues/rules/shovel-losses.js';
-import { lines } from '../text/advice.js';
-import { canonicalJson, DefinedObjects } from './defined-objects.js';
-import { vhostKinds } from './document.js';
-import { type LinkSource, sourcesOf } from './link-sources.js';
+import type { Fields } from '../api/definitions.ts';
+import { getListeners, type Listener } from '../api/overview.ts';
+import { listParameters } from '../api/parameters.ts';
+import { emptyIfNotFound } from '../api/refusals.ts';
+import { asRecord } from '../api/shapes.ts';
+import { type Exchange, hasVoidValue, listBindings } from '../api/topology.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { hostOf, isLocalhost } from '../config/addresses.ts';
+import type { Loss } from '../queues/loss.ts';
+import { shovelLosses } from '../queues/rules/shovel-losses.ts';
+import { lines } from '../text/advice.ts';
+import { canonicalJson, DefinedObjects } from './defined-objects.ts';
+import { vhostKinds } from './document.ts';
+import { type LinkSource, sourcesOf } from './link-sources.ts';
 
 /**
  * Returns the new shovels and upstreams that would read outside the virtual hosts of the file or drop a backlog, and the

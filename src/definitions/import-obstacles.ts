@@ -1,12 +1,12 @@
-import type { Fields, ObjectKind } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
-import { visible } from '../format/visible.js';
-import { topicPermissionNeedsExchange } from '../versions/refusals/field-types.js';
-import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from '../versions/refusals/refusals.js';
-import type { DefinedObject, DefinedObjects } from './defined-objects.js';
-import { objectText } from './differences.js';
-import { kindSpecs } from './document.js';
-import { LazyList } from './lazy-list.js';
+import type { Fields, ObjectKind } from '../api/definitions.ts';
+import { asRecord } from '../api/shapes.ts';
+import { visible } from '../format/visible.ts';
+import { topicPermissionNeedsExchange } from '../versions/refusals/field-types.ts';
+import { type Broker, findRefusals, missingReferenceEffect, type Refusal } from '../versions/refusals/refusals.ts';
+import type { DefinedObject, DefinedObjects } from './defined-objects.ts';
+import { objectText } from './differences.ts';
+import { kindSpecs } from './document.ts';
+import { LazyList } from './lazy-list.ts';
 
 /** An object of a file, and the reasons why the server would not import it. */
 export interface Obstacle {

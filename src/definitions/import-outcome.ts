@@ -1,17 +1,17 @@
 // Reports what an import really did: the server stops at a refused object, and is silent about those that it skips.
 
-import type { ManagementApi } from '../api/management-api.js';
-import { isServerError } from '../cluster/fallback.js';
-import { CheckFailed, CliError, DataError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { commandToType } from '../text/advice.js';
-import { andMore } from '../text/first-few.js';
-import { hideInBrokerOutput } from '../text/hide-secrets.js';
-import type { DefinedObjects } from './defined-objects.js';
-import { objectText } from './differences.js';
-import { findObstacles, obstacleText } from './import-obstacles.js';
-import { fetchBroker, fetchImportTarget, findImportMismatches, mismatchAt } from './import-preview.js';
-import { firstLines } from './lazy-list.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { isServerError } from '../cluster/fallback.ts';
+import { CheckFailed, CliError, DataError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { commandToType } from '../text/advice.ts';
+import { andMore } from '../text/first-few.ts';
+import { hideInBrokerOutput } from '../text/hide-secrets.ts';
+import type { DefinedObjects } from './defined-objects.ts';
+import { objectText } from './differences.ts';
+import { findObstacles, obstacleText } from './import-obstacles.ts';
+import { fetchBroker, fetchImportTarget, findImportMismatches, mismatchAt } from './import-preview.ts';
+import { firstLines } from './lazy-list.ts';
 
 export interface FinishedImport {
   readonly api: ManagementApi;

@@ -1,12 +1,12 @@
-import { listDeprecatedFeatures, listFeatureFlags } from '../api/feature-flags.js';
-import type { ManagementApi, RequestOptions } from '../api/management-api.js';
-import { listNodes } from '../api/nodes.js';
-import { getOverview } from '../api/overview.js';
-import { asRecord } from '../api/shapes.js';
-import { exchangeItems } from '../api/topology.js';
-import { asUnknown } from '../errors.js';
-import type { Broker } from '../versions/refusals/refusals.js';
-import type { DefinedObject, DefinedObjects } from './defined-objects.js';
+import { listDeprecatedFeatures, listFeatureFlags } from '../api/feature-flags.ts';
+import type { ManagementApi, RequestOptions } from '../api/management-api.ts';
+import { listNodes } from '../api/nodes.ts';
+import { getOverview } from '../api/overview.ts';
+import { asRecord } from '../api/shapes.ts';
+import { exchangeItems } from '../api/topology.ts';
+import { asUnknown } from '../errors.ts';
+import type { Broker } from '../versions/refusals/refusals.ts';
+import type { DefinedObject, DefinedObjects } from './defined-objects.ts';
 import {
   type Difference,
   differingFields,
@@ -14,12 +14,12 @@ import {
   fieldsText,
   isPassword,
   objectText,
-} from './differences.js';
-import { kindSpecs } from './document.js';
-import { isBuiltInExchange, referencesOf } from './import-obstacles.js';
-import { LazyList } from './lazy-list.js';
-import { belongsToLink } from './link-exchanges.js';
-import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.js';
+} from './differences.ts';
+import { kindSpecs } from './document.ts';
+import { isBuiltInExchange, referencesOf } from './import-obstacles.ts';
+import { LazyList } from './lazy-list.ts';
+import { belongsToLink } from './link-exchanges.ts';
+import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.ts';
 
 /** The predicted effect of an import. */
 export interface ImportPreview {

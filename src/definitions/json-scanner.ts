@@ -1,6 +1,6 @@
-import { DataError } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { mayHoldSecret } from '../text/hide-secrets.js';
+import { DataError } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { mayHoldSecret } from '../text/hide-secrets.ts';
 
 /** Receives the members of the top-level object. A list arrives item by item. */
 export interface MemberListener {
@@ -46,10 +46,13 @@ export class JsonScanner {
   /** The key or value being collected: its depth, its start in the text, and its part from earlier pieces. */
   #capture: { depth: number; start: number; head: string } | undefined;
 
-  constructor(
-    private readonly name: string,
-    private readonly listener: MemberListener,
-  ) {}
+  private readonly name: string;
+  private readonly listener: MemberListener;
+
+  constructor(name: string, listener: MemberListener) {
+    this.name = name;
+    this.listener = listener;
+  }
 
   write(piece: string, isLast = false): void {
     const dropped = Math.max(0, this.#at - 300);

@@ -1,14 +1,17 @@
-import { printJson } from '../api/json.js';
-import type { Sink } from '../format/result.js';
-import { visibleJson } from '../format/visible.js';
-import { andMore } from '../text/first-few.js';
+import { printJson } from '../api/json.ts';
+import type { Sink } from '../format/result.ts';
+import { visibleJson } from '../format/visible.ts';
+import { andMore } from '../text/first-few.ts';
 
 /** A list that holds only numbers and makes each item when it is read, so that a million items need little memory. */
 export class LazyList<Item> implements Iterable<Item> {
-  constructor(
-    private readonly indexes: readonly number[],
-    private readonly itemAt: (index: number) => Item,
-  ) {}
+  private readonly indexes: readonly number[];
+  private readonly itemAt: (index: number) => Item;
+
+  constructor(indexes: readonly number[], itemAt: (index: number) => Item) {
+    this.indexes = indexes;
+    this.itemAt = itemAt;
+  }
 
   get length(): number {
     return this.indexes.length;

@@ -1,11 +1,11 @@
 // A federation link declares an exchange in its upstream virtual host, and replaces it each time it starts. An import
 // restarts the links, so it can neither restore these exchanges nor bind to them.
 
-import { type Fields, rewriteList } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
-import { utf8Chunks } from '../text/text-input.js';
-import type { DefinedObjects } from './defined-objects.js';
-import type { DefinitionsSource } from './read-definitions.js';
+import { type Fields, rewriteList } from '../api/definitions.ts';
+import { asRecord } from '../api/shapes.ts';
+import { utf8Chunks } from '../text/text-input.ts';
+import type { DefinedObjects } from './defined-objects.ts';
+import type { DefinitionsSource } from './read-definitions.ts';
 
 /** True for the exchange of a link, for its bindings, and for its queue, which is briefly absent while the link restarts. */
 export function belongsToLink(kind: string, record: Fields): boolean {

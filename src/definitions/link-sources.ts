@@ -1,6 +1,6 @@
 import { unescape as percentDecode } from 'node:querystring';
-import type { Fields } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
+import type { Fields } from '../api/definitions.ts';
+import { asRecord } from '../api/shapes.ts';
 
 /** One place from which a shovel or a federation upstream takes messages. */
 export interface LinkSource {

@@ -1,28 +1,28 @@
 // RabbitMQ 4 refuses ha-* keys. These keys also keep a policy away from quorum queues and streams, so removing only
 // them can give those queues a length limit or a TTL, which deletes messages.
 
-import { consumerItems } from '../api/connections.js';
-import { allGiven } from '../api/given.js';
-import { printJson } from '../api/json.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { hasStatisticsDisabled } from '../api/overview.js';
-import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.js';
-import { listQueues, type Queue } from '../api/queues.js';
-import { getCurrentUser } from '../api/users.js';
-import { collectItems } from '../async/items.js';
-import { type ConversionChoices, queueTypeFor } from '../cluster/stored-runs/run-options.js';
-import { canSeeAllObjects } from '../cluster/visibility.js';
-import { visible } from '../format/visible.js';
-import { keysFor, patternMatches } from '../queues/policies.js';
-import { isKeptClassic, lackingFeature, reasonOfLease, reasonToStay } from '../queues/quorum/convert.js';
-import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.js';
-import { policyDefinitionOf, type VhostPolicies } from '../queues/rules/policy.js';
-import { hasFederationKey } from '../queues/rules/routes.js';
-import { commandToType } from '../text/advice.js';
-import { joinFirst } from '../text/first-few.js';
-import { hasFeature, lastWithMirrors } from '../versions/capabilities.js';
-import { hasKeys, withoutKeys } from './document.js';
-import { refuseDeletions } from './policy-losses.js';
+import { consumerItems } from '../api/connections.ts';
+import { allGiven } from '../api/given.ts';
+import { printJson } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { hasStatisticsDisabled } from '../api/overview.ts';
+import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } from '../api/policies.ts';
+import { listQueues, type Queue } from '../api/queues.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { collectItems } from '../async/items.ts';
+import { type ConversionChoices, queueTypeFor } from '../cluster/stored-runs/run-options.ts';
+import { canSeeAllObjects } from '../cluster/visibility.ts';
+import { visible } from '../format/visible.ts';
+import { keysFor, patternMatches } from '../queues/policies.ts';
+import { isKeptClassic, lackingFeature, reasonOfLease, reasonToStay } from '../queues/quorum/convert.ts';
+import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.ts';
+import { policyDefinitionOf, type VhostPolicies } from '../queues/rules/policy.ts';
+import { hasFederationKey } from '../queues/rules/routes.ts';
+import { commandToType } from '../text/advice.ts';
+import { joinFirst } from '../text/first-few.ts';
+import { hasFeature, lastWithMirrors } from '../versions/capabilities.ts';
+import { hasKeys, withoutKeys } from './document.ts';
+import { refuseDeletions } from './policy-losses.ts';
 
 /** A policy with ha-mode, and what depends on it. */
 export interface MirroringPolicy {

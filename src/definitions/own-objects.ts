@@ -1,10 +1,10 @@
-import type { Fields, ObjectKind } from '../api/definitions.js';
-import type { Queue } from '../api/queues.js';
-import { runParameters } from '../cluster/stored-runs/lock-record.js';
-import { belongsToMigration } from '../cluster/stored-runs/migration-objects.js';
-import { entrancePattern } from '../queues/rules/entrance.js';
-import { isBuiltInExchange } from './import-obstacles.js';
-import { belongsToLink } from './link-exchanges.js';
+import type { Fields, ObjectKind } from '../api/definitions.ts';
+import type { Queue } from '../api/queues.ts';
+import { runParameters } from '../cluster/stored-runs/lock-record.ts';
+import { belongsToMigration } from '../cluster/stored-runs/migration-objects.ts';
+import { entrancePattern } from '../queues/rules/entrance.ts';
+import { isBuiltInExchange } from './import-obstacles.ts';
+import { belongsToLink } from './link-exchanges.ts';
 
 /** True for an object that the broker or rabbitctl makes for itself, and that a team's file therefore does not declare. */
 export function isOwnObject(kind: ObjectKind, record: Fields): boolean {

@@ -1,5 +1,5 @@
 import { createHash, pbkdf2Sync, randomBytes } from 'node:crypto';
-import type { Node } from '../cluster/cluster.js';
+import type { Node } from '../cluster/cluster.ts';
 
 /** The broker's own modules `rabbit_password_hashing_NAME`. */
 export const hashingAlgorithms: readonly string[] = ['sha256', 'sha512', 'md5', 'pbkdf2_sha256'];

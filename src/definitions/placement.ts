@@ -1,8 +1,8 @@
-import { DataError, UsageError } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { commandToType } from '../text/advice.js';
-import type { DefinedObjects } from './defined-objects.js';
-import type { DefinitionsFile } from './read-definitions.js';
+import { DataError, UsageError } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { commandToType } from '../text/advice.ts';
+import type { DefinedObjects } from './defined-objects.ts';
+import type { DefinitionsFile } from './read-definitions.ts';
 
 /** The objects of a file, in the virtual hosts that they will belong to. */
 export interface PlacedDefinitions {

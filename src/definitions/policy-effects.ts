@@ -1,13 +1,13 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
-import { listQueues } from '../api/queues.js';
-import { exchangeItems } from '../api/topology.js';
-import { collectItems } from '../async/items.js';
-import { counted } from '../format/prose.js';
-import { visible } from '../format/visible.js';
-import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.js';
-import { joinFirst } from '../text/first-few.js';
-import { type IdleKey, idleKeys } from './idle-keys.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listPolicies, type Policy, type PolicyKind } from '../api/policies.ts';
+import { listQueues } from '../api/queues.ts';
+import { exchangeItems } from '../api/topology.ts';
+import { collectItems } from '../async/items.ts';
+import { counted } from '../format/prose.ts';
+import { visible } from '../format/visible.ts';
+import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../queues/policies.ts';
+import { joinFirst } from '../text/first-few.ts';
+import { type IdleKey, idleKeys } from './idle-keys.ts';
 
 /** All policies of one kind in a virtual host. */
 export interface PolicyChange {

@@ -1,10 +1,10 @@
 // The facts by which policy writes are judged: from HTTP, or from one question to a node.
 
-import { parseJson } from '../api/json.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies, type Policy, type PolicyKind } from '../api/policies.js';
-import { listQueues, type Queue } from '../api/queues.js';
-import { CheckFailed, NotFound } from '../errors.js';
+import { parseJson } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listPolicies, type Policy, type PolicyKind } from '../api/policies.ts';
+import { listQueues, type Queue } from '../api/queues.ts';
+import { CheckFailed, NotFound } from '../errors.ts';
 import {
   type ContentsByQueue,
   contentsQuestion,
@@ -12,8 +12,8 @@ import {
   numbersIn,
   readContents,
   readInVhosts,
-} from './queue-contents.js';
-import type { Tightening } from './queue-limits.js';
+} from './queue-contents.ts';
+import type { Tightening } from './queue-limits.ts';
 
 /** The lists may include other virtual hosts, and have nothing of one that does not exist. */
 export interface PolicyFacts {

@@ -1,27 +1,27 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ObjectKind } from '../api/definitions.js';
-import { printJson } from '../api/json.js';
-import type { ManagementApi } from '../api/management-api.js';
-import type { Policy, PolicyKind } from '../api/policies.js';
-import type { Queue } from '../api/queues.js';
-import { asRecord } from '../api/shapes.js';
-import { CheckFailed } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { visible } from '../format/visible.js';
-import { patternMatches } from '../queues/policies.js';
-import { typeOfQueue } from '../queues/quorum/convert.js';
+import type { ObjectKind } from '../api/definitions.ts';
+import { printJson } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { Policy, PolicyKind } from '../api/policies.ts';
+import type { Queue } from '../api/queues.ts';
+import { asRecord } from '../api/shapes.ts';
+import { CheckFailed } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { visible } from '../format/visible.ts';
+import { patternMatches } from '../queues/policies.ts';
+import { typeOfQueue } from '../queues/quorum/convert.ts';
 import {
   candidatesFor,
   currentPolicy,
   type FullPolicy,
   type PolicyUser,
   withDefaults,
-} from '../queues/quorum/policies.js';
-import { mergeDefinitions, type Settings } from '../queues/quorum/settings.js';
-import { andMore } from '../text/first-few.js';
-import type { DefinedObjects } from './defined-objects.js';
-import { isOperatorPolicy, operatorPolicyOf } from './document.js';
-import { factsOverHttp, type PolicyFacts } from './policy-facts.js';
+} from '../queues/quorum/policies.ts';
+import { mergeDefinitions, type Settings } from '../queues/quorum/settings.ts';
+import { andMore } from '../text/first-few.ts';
+import type { DefinedObjects } from './defined-objects.ts';
+import { isOperatorPolicy, operatorPolicyOf } from './document.ts';
+import { factsOverHttp, type PolicyFacts } from './policy-facts.ts';
 import {
   type Contents,
   type Hit,
@@ -31,7 +31,7 @@ import {
   none,
   type Tightening,
   tightestOf,
-} from './queue-limits.js';
+} from './queue-limits.ts';
 
 /** A policy that is about to be set, or without `policy`, cleared. */
 export interface PolicyWrite {

@@ -1,16 +1,16 @@
 // What the queues hold whose limits get tighter. Only a classic queue gives a current count over HTTP, and no queue its
 // current size, so each source gets the queues that the cheaper ones have left in doubt.
 
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import type { Queue } from '../api/queues.js';
-import { asRecord, expectList } from '../api/shapes.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { asUnknown } from '../errors.js';
-import { askQueues, type ToolNode } from '../queues/ask-queues.js';
-import { quorumCountLagMs } from '../queues/message-counts.js';
-import { isServing } from '../queues/shards.js';
-import { countColumns, withheldIn } from '../queues/withheld-messages.js';
-import type { Contents, Tightening } from './queue-limits.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import type { Queue } from '../api/queues.ts';
+import { asRecord, expectList } from '../api/shapes.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { asUnknown } from '../errors.ts';
+import { askQueues, type ToolNode } from '../queues/ask-queues.ts';
+import { quorumCountLagMs } from '../queues/message-counts.ts';
+import { isServing } from '../queues/shards.ts';
+import { countColumns, withheldIn } from '../queues/withheld-messages.ts';
+import type { Contents, Tightening } from './queue-limits.ts';
 
 /** The ways to a count that is newer than the statistics. */
 export interface FreshCounts {

@@ -1,11 +1,11 @@
 // The limits at which a queue removes messages, and what a tighter one does to the messages that it has.
 
-import type { Queue } from '../api/queues.js';
-import { counted } from '../format/prose.js';
-import { duration } from '../format/time-text.js';
-import type { Settings } from '../queues/quorum/settings.js';
-import { lengthLimitsOf } from '../queues/rules/room.js';
-import { hasFeature } from '../versions/capabilities.js';
+import type { Queue } from '../api/queues.ts';
+import { counted } from '../format/prose.ts';
+import { duration } from '../format/time-text.ts';
+import type { Settings } from '../queues/quorum/settings.ts';
+import { lengthLimitsOf } from '../queues/rules/room.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 /** A tighter message-ttl is none of them: a message gets its deadline when it enters the queue. */
 export const limitKeys = ['max-length', 'max-length-bytes', 'expires', 'max-age'] as const;

@@ -1,18 +1,18 @@
-import type { Fields } from '../api/definitions.js';
-import type { Policy, PolicyKind } from '../api/policies.js';
-import type { Queue } from '../api/queues.js';
-import { asRecord } from '../api/shapes.js';
-import { DataError } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { type ConversionOptions, convertVhost, type QueueConversion, typeOfQueue } from '../queues/quorum/convert.js';
-import { type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.js';
-import { defaultQueueTypeToSet } from '../queues/quorum/redeclaration.js';
-import { type Change, droppableFeatures, foreignKeys, highDeliveryLimit } from '../queues/quorum/settings.js';
-import { policyDefinitionOf } from '../queues/rules/policy.js';
-import { joinFirst } from '../text/first-few.js';
-import { firstVersionWith, hasFeature } from '../versions/capabilities.js';
-import { changePolicies, listOf, policiesOf } from './document.js';
-import { withoutMirroring } from './mirroring-policies.js';
+import type { Fields } from '../api/definitions.ts';
+import type { Policy, PolicyKind } from '../api/policies.ts';
+import type { Queue } from '../api/queues.ts';
+import { asRecord } from '../api/shapes.ts';
+import { DataError } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { type ConversionOptions, convertVhost, type QueueConversion, typeOfQueue } from '../queues/quorum/convert.ts';
+import { type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.ts';
+import { defaultQueueTypeToSet } from '../queues/quorum/redeclaration.ts';
+import { type Change, droppableFeatures, foreignKeys, highDeliveryLimit } from '../queues/quorum/settings.ts';
+import { policyDefinitionOf } from '../queues/rules/policy.ts';
+import { joinFirst } from '../text/first-few.ts';
+import { firstVersionWith, hasFeature } from '../versions/capabilities.ts';
+import { changePolicies, listOf, policiesOf } from './document.ts';
+import { withoutMirroring } from './mirroring-policies.ts';
 
 export interface ExportTarget extends ConversionOptions {
   readonly warn: (line: string) => void;

@@ -2,18 +2,18 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { exportDefinitions, type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
-import { parseJson } from '../api/json.js';
-import type { ManagementApi, RequestOptions } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
-import { CliError, DataError } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { fileError, readingFile } from '../system/file-error.js';
-import { decodeChunks } from '../text/text-input.js';
-import { DefinedObjects } from './defined-objects.js';
-import { kindSpecs, vhostKinds } from './document.js';
-import { JsonScanner, JsonSyntaxError } from './json-scanner.js';
-import { describeUnknownNames, type UnknownName, UnknownNames } from './unknown-names.js';
+import { exportDefinitions, type Fields, type ObjectKind, objectKinds } from '../api/definitions.ts';
+import { parseJson } from '../api/json.ts';
+import type { ManagementApi, RequestOptions } from '../api/management-api.ts';
+import { asRecord } from '../api/shapes.ts';
+import { CliError, DataError } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { fileError, readingFile } from '../system/file-error.ts';
+import { decodeChunks } from '../text/text-input.ts';
+import { DefinedObjects } from './defined-objects.ts';
+import { kindSpecs, vhostKinds } from './document.ts';
+import { JsonScanner, JsonSyntaxError } from './json-scanner.ts';
+import { describeUnknownNames, type UnknownName, UnknownNames } from './unknown-names.ts';
 
 export interface DefinitionsFile {
   readonly name: string;
@@ -130,10 +130,12 @@ class DefinitionsReader {
   #hasPlacedTopology = false;
   #hasUnplacedObject = false;
 
-  constructor(
-    private readonly name: string,
-    private readonly options: ReadDefinitionsOptions,
-  ) {
+  private readonly name: string;
+  private readonly options: ReadDefinitionsOptions;
+
+  constructor(name: string, options: ReadDefinitionsOptions) {
+    this.name = name;
+    this.options = options;
     this.scanner = new JsonScanner(name, this);
   }
 

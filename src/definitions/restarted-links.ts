@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ManagementApi } from '../api/management-api.js';
-import type { Policy } from '../api/policies.js';
-import type { Loss } from '../queues/loss.js';
-import { patternMatches } from '../queues/policies.js';
-import { appliesToExchanges, listExchangeLinks } from '../queues/rules/exchange-links.js';
-import { hasFederationKey } from '../queues/rules/routes.js';
-import { commandToType } from '../text/advice.js';
-import type { PolicyWrite } from './policy-losses.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { Policy } from '../api/policies.ts';
+import type { Loss } from '../queues/loss.ts';
+import { patternMatches } from '../queues/policies.ts';
+import { appliesToExchanges, listExchangeLinks } from '../queues/rules/exchange-links.ts';
+import { hasFederationKey } from '../queues/rules/routes.ts';
+import { commandToType } from '../text/advice.ts';
+import type { PolicyWrite } from './policy-losses.ts';
 
 /**
  * Any change of its policy restarts the links of a federated exchange, and each deletes its upstream queue. Ending the

@@ -1,11 +1,11 @@
 // What a dry run of the commands that set or clear one policy says beyond rabbitmqctl. All of it goes to stderr.
 
-import { listPolicies, type PolicyDefinition, type PolicyKind } from '../api/policies.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { asUnknown } from '../errors.js';
-import { nothing, type Result } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import { findEffects, idleKeyLines, losesKeys, type PolicyChange, subjectOf } from './policy-effects.js';
+import { listPolicies, type PolicyDefinition, type PolicyKind } from '../api/policies.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { asUnknown } from '../errors.ts';
+import { nothing, type Result } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import { findEffects, idleKeyLines, losesKeys, type PolicyChange, subjectOf } from './policy-effects.ts';
 
 export interface PolicyContext {
   readonly cluster: Pick<Cluster, 'api' | 'version'>;

@@ -1,10 +1,10 @@
 import { text } from 'node:stream/consumers';
-import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
-import { parseJson, printJson } from '../api/json.js';
-import { canonicalJson } from './defined-objects.js';
-import { isPlainObject } from './differences.js';
-import { kindSpecs, listOf, withoutKeys } from './document.js';
-import { ownObjectsAmong } from './own-objects.js';
+import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.ts';
+import { parseJson, printJson } from '../api/json.ts';
+import { canonicalJson } from './defined-objects.ts';
+import { isPlainObject } from './differences.ts';
+import { kindSpecs, listOf, withoutKeys } from './document.ts';
+import { ownObjectsAmong } from './own-objects.ts';
 
 /** Sorts and indents an export, and omits what changes while the definitions stay the same. Holds it in memory. */
 export async function* sortedExport(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {

@@ -1,15 +1,15 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listEveryQueue } from '../api/queues.js';
-import { emptyIfNotFound } from '../api/refusals.js';
-import { exchangeItems, listBindings } from '../api/topology.js';
-import { collectItems } from '../async/items.js';
-import { readMemberStates } from '../cluster/member-states.js';
-import { CheckFailed, DataError } from '../errors.js';
-import { isServing } from '../queues/shards.js';
-import { commandToType } from '../text/advice.js';
-import { DefinedObject, type DefinedObjects } from './defined-objects.js';
-import { isOwnObject } from './own-objects.js';
-import type { DefinitionsFile } from './read-definitions.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listEveryQueue } from '../api/queues.ts';
+import { emptyIfNotFound } from '../api/refusals.ts';
+import { exchangeItems, listBindings } from '../api/topology.ts';
+import { collectItems } from '../async/items.ts';
+import { readMemberStates } from '../cluster/member-states.ts';
+import { CheckFailed, DataError } from '../errors.ts';
+import { isServing } from '../queues/shards.ts';
+import { commandToType } from '../text/advice.ts';
+import { DefinedObject, type DefinedObjects } from './defined-objects.ts';
+import { isOwnObject } from './own-objects.ts';
+import type { DefinitionsFile } from './read-definitions.ts';
 
 export interface StaleBindings {
   /** Their records have the `properties_key`. */

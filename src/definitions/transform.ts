@@ -1,21 +1,21 @@
 import { unescape as percentDecode } from 'node:querystring';
 import { text } from 'node:stream/consumers';
-import type { Fields } from '../api/definitions.js';
-import { parseJson, printJson } from '../api/json.js';
-import { asRecord } from '../api/shapes.js';
-import { visible } from '../format/visible.js';
-import { hideInUri } from '../text/hide-secrets.js';
-import { features, hasFeature } from '../versions/capabilities.js';
-import { findRefusals } from '../versions/refusals/refusals.js';
-import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.js';
+import type { Fields } from '../api/definitions.ts';
+import { parseJson, printJson } from '../api/json.ts';
+import { asRecord } from '../api/shapes.ts';
+import { visible } from '../format/visible.ts';
+import { hideInUri } from '../text/hide-secrets.ts';
+import { features, hasFeature } from '../versions/capabilities.ts';
+import { findRefusals } from '../versions/refusals/refusals.ts';
+import { changePolicies, hasKeys, listOf, policiesOf, withoutKeys } from './document.ts';
 import {
   convertExport,
   convertMirroredQueues,
   dropMirroring,
   type ExportTarget,
   groupByReason,
-} from './quorum-export.js';
-import { asVhostExport, selectVhost } from './vhost-export.js';
+} from './quorum-export.ts';
+import { asVhostExport, selectVhost } from './vhost-export.ts';
 
 export type Transformation = keyof typeof transformations;
 

@@ -1,12 +1,12 @@
 // The server ignores a list or a field that it does not know, so a typing error would go unnoticed.
 
-import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.js';
-import { asRecord } from '../api/shapes.js';
-import { counted } from '../format/prose.js';
-import { visible } from '../format/visible.js';
-import { isOneEditApart, nearest } from '../text/nearest.js';
-import { displayName } from './defined-objects.js';
-import { kindSpecs } from './document.js';
+import { type Fields, type ObjectKind, objectKinds } from '../api/definitions.ts';
+import { asRecord } from '../api/shapes.ts';
+import { counted } from '../format/prose.ts';
+import { visible } from '../format/visible.ts';
+import { isOneEditApart, nearest } from '../text/nearest.ts';
+import { displayName } from './defined-objects.ts';
+import { kindSpecs } from './document.ts';
 
 export interface UnknownName {
   /** The kind of the objects that have the field. A name at the top of the file is a `list` or a `field`. */

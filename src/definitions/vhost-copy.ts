@@ -1,13 +1,13 @@
 // Definitions as a copy for another virtual host or cluster.
 
-import { rewriteList } from '../api/definitions.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listVhosts } from '../api/vhosts.js';
-import { visible } from '../format/visible.js';
-import { commandToType } from '../text/advice.js';
-import { utf8Chunks } from '../text/text-input.js';
-import { kindSpecs } from './document.js';
-import type { DefinitionsFile, DefinitionsSource } from './read-definitions.js';
+import { rewriteList } from '../api/definitions.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listVhosts } from '../api/vhosts.ts';
+import { visible } from '../format/visible.ts';
+import { commandToType } from '../text/advice.ts';
+import { utf8Chunks } from '../text/text-input.ts';
+import { kindSpecs } from './document.ts';
+import type { DefinitionsFile, DefinitionsSource } from './read-definitions.ts';
 
 const linkComponents: readonly unknown[] = ['shovel', 'federation-upstream', 'federation-upstream-set'];
 

@@ -1,14 +1,14 @@
 // The server has its own export of one virtual host, but that names no virtual host in 3.x, and has none of the
 // corrections of export-fallback.ts. So this one is cut from the export of the cluster, in the server's format.
-import type { Fields } from '../api/definitions.js';
-import { parseJson, printJson } from '../api/json.js';
-import { noSuchVhost } from '../api/refusals.js';
-import { asRecord } from '../api/shapes.js';
-import { DataError } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { decodeText } from '../text/text-input.js';
-import { listOf, vhostKinds, withoutKeys } from './document.js';
-import { collectBytes, type DefinitionsSource, textSource } from './read-definitions.js';
+import type { Fields } from '../api/definitions.ts';
+import { parseJson, printJson } from '../api/json.ts';
+import { noSuchVhost } from '../api/refusals.ts';
+import { asRecord } from '../api/shapes.ts';
+import { DataError } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { decodeText } from '../text/text-input.ts';
+import { listOf, vhostKinds, withoutKeys } from './document.ts';
+import { collectBytes, type DefinitionsSource, textSource } from './read-definitions.ts';
 
 /** Reduces the export of a cluster to one virtual host, which its objects still name. Throws DataError if it is missing. */
 export function selectVhost(document: Fields, vhost: string): Fields {

@@ -1,7 +1,7 @@
-import type { ObjectKind } from '../api/definitions.js';
-import type { Difference } from './differences.js';
-import { permissionKinds } from './document.js';
-import type { DefinitionsFile } from './read-definitions.js';
+import type { ObjectKind } from '../api/definitions.ts';
+import type { Difference } from './differences.ts';
+import { permissionKinds } from './document.ts';
+import type { DefinitionsFile } from './read-definitions.ts';
 
 /** True if a side says something about this kind. A cluster has no `lists`, and says all. */
 export const declares = ({ lists }: DefinitionsFile, kind: ObjectKind): boolean => lists?.has(kind) ?? true;

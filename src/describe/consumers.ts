@@ -1,11 +1,11 @@
-import type { Channel, Connection, Consumer } from '../api/connections.js';
-import { type ManagementApi, path } from '../api/management-api.js';
-import type { Queue } from '../api/queues.js';
-import { filterObjects, streamItems } from '../api/shapes.js';
-import { collectItems } from '../async/items.js';
-import { givenName } from '../watch/clients.js';
-import { numberOf } from '../watch/requests.js';
-import type { Gaps } from './gaps.js';
+import type { Channel, Connection, Consumer } from '../api/connections.ts';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import type { Queue } from '../api/queues.ts';
+import { filterObjects, streamItems } from '../api/shapes.ts';
+import { collectItems } from '../async/items.ts';
+import { givenName } from '../watch/clients.ts';
+import { numberOf } from '../watch/requests.ts';
+import type { Gaps } from './gaps.ts';
 
 /**
  * Returns the consumers in a queue's statistics, those that hold most messages first. The server counts unacknowledged

@@ -1,13 +1,13 @@
-import { type ManagementApi, path } from '../api/management-api.js';
-import type { Policy } from '../api/policies.js';
-import type { Queue } from '../api/queues.js';
-import { isFound } from '../api/refusals.js';
-import { expectList, expectObject } from '../api/shapes.js';
-import type { Binding, Exchange } from '../api/topology.js';
-import { NotFound } from '../errors.js';
-import { getDefinition } from '../queues/rules/delivery-limit.js';
-import { alternateOf, mustMatch, type RoutingExchange, reachedQueues } from '../queues/rules/routes.js';
-import type { Setting } from './queue-settings.js';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import type { Policy } from '../api/policies.ts';
+import type { Queue } from '../api/queues.ts';
+import { isFound } from '../api/refusals.ts';
+import { expectList, expectObject } from '../api/shapes.ts';
+import type { Binding, Exchange } from '../api/topology.ts';
+import { NotFound } from '../errors.ts';
+import { getDefinition } from '../queues/rules/delivery-limit.ts';
+import { alternateOf, mustMatch, type RoutingExchange, reachedQueues } from '../queues/rules/routes.ts';
+import type { Setting } from './queue-settings.ts';
 
 export interface DeadLetters {
   readonly exchange: string | null;

@@ -1,5 +1,5 @@
-import { asUnknown, type CliError, NotPermitted, type ReportGap, TimedOut, Unavailable } from '../errors.js';
-import { commandToType } from '../text/advice.js';
+import { asUnknown, type CliError, NotPermitted, type ReportGap, TimedOut, Unavailable } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
 
 interface Gap {
   readonly subject: string;
@@ -12,7 +12,11 @@ export class Gaps {
   /** What the server does not have. What is hidden or unreachable is reported instead, and fails the command. */
   readonly unreported: Gap[] = [];
 
-  constructor(private readonly report: ReportGap) {}
+  private readonly report: ReportGap;
+
+  constructor(report: ReportGap) {
+    this.report = report;
+  }
 
   add(subject: string, reason: string): undefined {
     this.all.push({ subject, reason });

@@ -1,11 +1,11 @@
-import { printJson } from '../api/json.js';
-import type { Message } from '../api/messages.js';
-import { asRecord } from '../api/shapes.js';
-import { counted, displayWidth, folded } from '../format/prose.js';
-import type { Layout } from '../format/result.js';
-import { localTime } from '../format/time-text.js';
-import { shownName, visible, visibleLines } from '../format/visible.js';
-import { formatBytes } from '../watch/format-numbers.js';
+import { printJson } from '../api/json.ts';
+import type { Message } from '../api/messages.ts';
+import { asRecord } from '../api/shapes.ts';
+import { counted, displayWidth, folded } from '../format/prose.ts';
+import type { Layout } from '../format/result.ts';
+import { localTime } from '../format/time-text.ts';
+import { shownName, visible, visibleLines } from '../format/visible.ts';
+import { formatBytes } from '../watch/format-numbers.ts';
 
 /** The bytes of a body that a terminal shows by default. */
 const usualBytes = 16 * 1024;

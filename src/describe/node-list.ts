@@ -1,18 +1,18 @@
-import { listClientConnections } from '../api/connections.js';
-import { closedVhostsError } from '../api/errors.js';
-import { type ClusterNode, listedVersion, listNodes } from '../api/nodes.js';
-import { getOverview, hasStatisticsDisabled } from '../api/overview.js';
-import { listQueueRecords } from '../api/queues.js';
-import { getCurrentUser } from '../api/users.js';
-import { statisticsOff } from '../checks/facts/missing-data.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { hiddenVhosts } from '../cluster/visibility.js';
-import { asUnknown, CheckFailed, type ReportGap } from '../errors.js';
-import { getAlarms } from '../status/node-check.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { percentUsed } from '../watch/format-numbers.js';
-import { alarmsOf, fetchMembers } from '../watch/requests.js';
-import { Gaps, gapLines } from './gaps.js';
+import { listClientConnections } from '../api/connections.ts';
+import { closedVhostsError } from '../api/errors.ts';
+import { type ClusterNode, listedVersion, listNodes } from '../api/nodes.ts';
+import { getOverview, hasStatisticsDisabled } from '../api/overview.ts';
+import { listQueueRecords } from '../api/queues.ts';
+import { getCurrentUser } from '../api/users.ts';
+import { statisticsOff } from '../checks/facts/missing-data.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { hiddenVhosts } from '../cluster/visibility.ts';
+import { asUnknown, CheckFailed, type ReportGap } from '../errors.ts';
+import { getAlarms } from '../status/node-check.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { percentUsed } from '../watch/format-numbers.ts';
+import { alarmsOf, fetchMembers } from '../watch/requests.ts';
+import { Gaps, gapLines } from './gaps.ts';
 
 /** A row of `list_nodes`. An absent value is unknown. Sizes are in bytes, and the uptime is in seconds. */
 export interface NodeRow {

@@ -1,7 +1,7 @@
-import type { Term } from '../format/erlang/term.js';
-import { type Rows, unknownCell } from '../format/result.js';
-import { drawTable } from '../format/terminal-table.js';
-import { formatAge, formatBytes } from '../watch/format-numbers.js';
+import type { Term } from '../format/erlang/term.ts';
+import { type Rows, unknownCell } from '../format/result.ts';
+import { drawTable } from '../format/terminal-table.ts';
+import { formatAge, formatBytes } from '../watch/format-numbers.ts';
 
 /**
  * The table of `list_nodes` for a terminal. To fit 80 columns, a figure shares its cell with its limit, and among the

@@ -1,13 +1,13 @@
-import type { Policy } from '../api/policies.js';
-import type { Queue } from '../api/queues.js';
-import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.js';
-import { currentPolicy, withDefaults } from '../queues/quorum/policies.js';
-import { mergeDefinitions } from '../queues/quorum/settings.js';
-import { deliveryLimitOf } from '../queues/rules/delivery-limit.js';
-import { whyIgnored } from '../queues/rules/ignored-settings.js';
-import { policyWins, type VhostPolicies } from '../queues/rules/policy.js';
-import { policyKeys } from '../versions/refusals/accepted-keys.js';
-import type { Gaps } from './gaps.js';
+import type { Policy } from '../api/policies.ts';
+import type { Queue } from '../api/queues.ts';
+import { keysFor, patternMatches, whyNotApplied } from '../queues/policies.ts';
+import { currentPolicy, withDefaults } from '../queues/quorum/policies.ts';
+import { mergeDefinitions } from '../queues/quorum/settings.ts';
+import { deliveryLimitOf } from '../queues/rules/delivery-limit.ts';
+import { whyIgnored } from '../queues/rules/ignored-settings.ts';
+import { policyWins, type VhostPolicies } from '../queues/rules/policy.ts';
+import { policyKeys } from '../versions/refusals/accepted-keys.ts';
+import type { Gaps } from './gaps.ts';
 
 export interface Source {
   readonly value: unknown;

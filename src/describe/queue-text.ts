@@ -1,17 +1,17 @@
-import { formatNumber, queueName } from '../checks/finding.js';
-import { type Paint, painter } from '../format/colours.js';
-import { counted, displayWidth, folded, textWidth } from '../format/prose.js';
-import { drawTable } from '../format/terminal-table.js';
-import { shownName, visible } from '../format/visible.js';
-import { intendedArgument } from '../queues/rules/arguments.js';
-import { commandStartIn, commandToType } from '../text/advice.js';
-import { joinFirst } from '../text/first-few.js';
-import { formatBytes, formatRate } from '../watch/format-numbers.js';
-import type { DeadLetters } from './dead-letters.js';
-import { gapLines } from './gaps.js';
-import { valueText } from './message-text.js';
-import type { QueueDescription } from './queue.js';
-import type { Setting, Source } from './queue-settings.js';
+import { formatNumber, queueName } from '../checks/finding.ts';
+import { type Paint, painter } from '../format/colours.ts';
+import { counted, displayWidth, folded, textWidth } from '../format/prose.ts';
+import { drawTable } from '../format/terminal-table.ts';
+import { shownName, visible } from '../format/visible.ts';
+import { intendedArgument } from '../queues/rules/arguments.ts';
+import { commandStartIn, commandToType } from '../text/advice.ts';
+import { joinFirst } from '../text/first-few.ts';
+import { formatBytes, formatRate } from '../watch/format-numbers.ts';
+import type { DeadLetters } from './dead-letters.ts';
+import { gapLines } from './gaps.ts';
+import { valueText } from './message-text.ts';
+import type { QueueDescription } from './queue.ts';
+import type { Setting, Source } from './queue-settings.ts';
 
 /** Formats the screen of `describe-queue`: a label on the left, and its lines beside it. */
 export function queueText(queue: QueueDescription, colour: boolean): string {

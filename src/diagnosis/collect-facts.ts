@@ -1,24 +1,24 @@
-import { path } from '../api/management-api.js';
-import type { ClusterNode } from '../api/nodes.js';
-import { expectList } from '../api/shapes.js';
-import { latestInLog, reasonInLog } from '../checks/facts/boot-failures.js';
-import { explainFailedBoot } from '../checks/facts/failed-boot.js';
-import { silenceOfMachine } from '../checks/facts/silent-nodes.js';
-import { explainContainer } from '../checks/machine/container.js';
-import { readLogTail } from '../checks/machine/machine-inspection.js';
-import { staleNameIn } from '../checks/machine/own-name.js';
-import { readClusterId } from '../checks/nodes/cluster-id.js';
-import { readStoppedMachine } from '../checks/survey/stopped-machine.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.js';
-import { machineLockOf } from '../cluster/stored-runs/lock-record.js';
-import { isFullName } from '../config/addresses.js';
-import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { nodeBroker } from '../machines/broker/broker-service.js';
-import { SilentMachine } from '../ssh/connect-failures.js';
-import { script } from '../ssh/script.js';
-import { runAsOwner } from '../ssh/sudo.js';
-import { damagedDataIn } from './damaged-data.js';
+import { path } from '../api/management-api.ts';
+import type { ClusterNode } from '../api/nodes.ts';
+import { expectList } from '../api/shapes.ts';
+import { latestInLog, reasonInLog } from '../checks/facts/boot-failures.ts';
+import { explainFailedBoot } from '../checks/facts/failed-boot.ts';
+import { silenceOfMachine } from '../checks/facts/silent-nodes.ts';
+import { explainContainer } from '../checks/machine/container.ts';
+import { readLogTail } from '../checks/machine/machine-inspection.ts';
+import { staleNameIn } from '../checks/machine/own-name.ts';
+import { readClusterId } from '../checks/nodes/cluster-id.ts';
+import { readStoppedMachine } from '../checks/survey/stopped-machine.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { addressOfCluster, nodesBehind } from '../cluster/load-balancer.ts';
+import { machineLockOf } from '../cluster/stored-runs/lock-record.ts';
+import { isFullName } from '../config/addresses.ts';
+import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { nodeBroker } from '../machines/broker/broker-service.ts';
+import { SilentMachine } from '../ssh/connect-failures.ts';
+import { script } from '../ssh/script.ts';
+import { runAsOwner } from '../ssh/sudo.ts';
+import { damagedDataIn } from './damaged-data.ts';
 import {
   type ClusterView,
   isMajority,
@@ -26,7 +26,7 @@ import {
   type NodeFacts,
   ownMembers,
   type RuntimeFacts,
-} from './facts.js';
+} from './facts.ts';
 
 /** A node's answer to `GET /api/nodes`, or the error in its place. */
 export interface HttpAnswer {

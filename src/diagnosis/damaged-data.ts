@@ -1,6 +1,6 @@
-import { crashReasons } from '../checks/facts/crash-reasons.js';
-import { allowsForgedEntries } from '../checks/facts/log-entries.js';
-import type { MachineFacts } from './facts.js';
+import { crashReasons } from '../checks/facts/crash-reasons.ts';
+import { allowsForgedEntries } from '../checks/facts/log-entries.ts';
+import type { MachineFacts } from './facts.ts';
 
 /** Says which Raft data the latest failed boot found damaged. A full disk or a wrong owner is no damage. */
 export function damagedDataIn(log: string): MachineFacts['damaged'] {

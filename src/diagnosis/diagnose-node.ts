@@ -1,8 +1,8 @@
-import { checkDeadReplicas } from '../checks/inventory/inventory.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { collectFacts } from './collect-facts.js';
-import { diagnose } from './diagnose.js';
-import type { Incident } from './incident.js';
+import { checkDeadReplicas } from '../checks/inventory/inventory.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { collectFacts } from './collect-facts.ts';
+import { diagnose } from './diagnose.ts';
+import type { Incident } from './incident.ts';
 
 /** Collects the facts and diagnoses one node. Changes nothing, and throws only for an interruption or a bug. */
 export const diagnoseNode = async (cluster: Cluster, name: string): Promise<Incident | undefined> =>

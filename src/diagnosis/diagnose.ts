@@ -1,17 +1,17 @@
-import { disabledFlags } from '../checks/facts/boot-failures.js';
-import { isStrayId } from '../checks/nodes/cluster-id.js';
-import { goneForGoodAdvice, hasLostMajority } from '../checks/nodes/lost-majority.js';
-import { headOf, hostOf, shortHost } from '../config/addresses.js';
-import { brokerUnit } from '../machines/broker/broker-service.js';
-import { lines } from '../text/advice.js';
-import * as down from './down-texts.js';
-import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.js';
-import { givenUpBy, isGivenUp } from './given-up.js';
-import type { Incident } from './incident.js';
-import * as majority from './majority-texts.js';
-import * as membership from './membership-texts.js';
-import * as partitions from './partition-texts.js';
-import { compareData, largestSide, type Side, sideOf } from './sides.js';
+import { disabledFlags } from '../checks/facts/boot-failures.ts';
+import { isStrayId } from '../checks/nodes/cluster-id.ts';
+import { goneForGoodAdvice, hasLostMajority } from '../checks/nodes/lost-majority.ts';
+import { headOf, hostOf, shortHost } from '../config/addresses.ts';
+import { brokerUnit } from '../machines/broker/broker-service.ts';
+import { lines } from '../text/advice.ts';
+import * as down from './down-texts.ts';
+import { isMajority, type MachineFacts, type NodeFacts, ownMembers, runs, usesKhepri, viewOf } from './facts.ts';
+import { givenUpBy, isGivenUp } from './given-up.ts';
+import type { Incident } from './incident.ts';
+import * as majority from './majority-texts.ts';
+import * as membership from './membership-texts.ts';
+import * as partitions from './partition-texts.ts';
+import { compareData, largestSide, type Side, sideOf } from './sides.ts';
 
 /**
  * Says why a node is not a working member of its cluster, from the facts about it and the other nodes. Undefined if

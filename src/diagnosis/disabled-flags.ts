@@ -1,8 +1,8 @@
 // The way out for a node that was upgraded while a feature flag was off that the new version requires.
 
-import { rabbitVersion } from '../machines/packages/package-manager.js';
-import { commandOnMachine, commandToType, lines } from '../text/advice.js';
-import type { MachineFacts } from './facts.js';
+import { rabbitVersion } from '../machines/packages/package-manager.ts';
+import { commandOnMachine, commandToType, lines } from '../text/advice.ts';
+import type { MachineFacts } from './facts.ts';
 
 /** Takes the old versions of RabbitMQ and Erlang from apt's history, where the machine has one. */
 export function downgradeAdvice(node: string, { packageChange = '' }: MachineFacts, start: string): string {

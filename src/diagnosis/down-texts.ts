@@ -1,15 +1,15 @@
 // The problem, the evidence and the advice for a node that is stopped, waits, or fails to boot.
 
-import { disabledFlags } from '../checks/facts/boot-failures.js';
-import type { DeadContainer } from '../checks/machine/container.js';
-import type { StaleName } from '../checks/machine/own-name.js';
-import { goneForGoodAdvice } from '../checks/nodes/lost-majority.js';
-import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
-import { downgradeAdvice, previousImageAdvice } from './disabled-flags.js';
-import type { MachineFacts, NodeFacts } from './facts.js';
-import type { Incident } from './incident.js';
-import { and, type Names, networkAdvice, subject } from './phrases.js';
-import type { Side } from './sides.js';
+import { disabledFlags } from '../checks/facts/boot-failures.ts';
+import type { DeadContainer } from '../checks/machine/container.ts';
+import type { StaleName } from '../checks/machine/own-name.ts';
+import { goneForGoodAdvice } from '../checks/nodes/lost-majority.ts';
+import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.ts';
+import { downgradeAdvice, previousImageAdvice } from './disabled-flags.ts';
+import type { MachineFacts, NodeFacts } from './facts.ts';
+import type { Incident } from './incident.ts';
+import { and, type Names, networkAdvice, subject } from './phrases.ts';
+import type { Side } from './sides.ts';
 
 /** The nodes that a booting node waits for, and those of them that are known to run or to be stopped. */
 type Awaited = Readonly<Record<'all' | 'running' | 'stopped', Names>>;

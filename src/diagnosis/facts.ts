@@ -1,6 +1,6 @@
-import type { DeadContainer } from '../checks/machine/container.js';
-import type { StaleName } from '../checks/machine/own-name.js';
-import type { LockRecord } from '../cluster/stored-runs/lock-record.js';
+import type { DeadContainer } from '../checks/machine/container.ts';
+import type { StaleName } from '../checks/machine/own-name.ts';
+import type { LockRecord } from '../cluster/stored-runs/lock-record.ts';
 
 /** All that a diagnosis knows about one node. A part is absent if it could not be read. */
 export interface NodeFacts {

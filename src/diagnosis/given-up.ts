@@ -1,5 +1,5 @@
-import { type NodeFacts, ownMembers, usesKhepri, viewOf } from './facts.js';
-import { compareData } from './sides.js';
+import { type NodeFacts, ownMembers, usesKhepri, viewOf } from './facts.ts';
+import { compareData } from './sides.ts';
 
 /** Returns the node whose data says that it has given this one up, unless this one has joined it again by hand. */
 export const givenUpBy = (node: NodeFacts, all: readonly NodeFacts[]): NodeFacts | undefined =>

@@ -1,5 +1,5 @@
-import type { Finding } from '../checks/finding.js';
-import { lines } from '../text/advice.js';
+import type { Finding } from '../checks/finding.ts';
+import { lines } from '../text/advice.ts';
 
 /** docs/incidents.md has a section for each. */
 export type Cause =

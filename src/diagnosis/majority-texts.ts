@@ -1,12 +1,12 @@
 // The problem, the evidence and the advice for a cluster without a majority, and the nodes that it has given up.
 
-import { goneForGoodAdvice, lostMajorityMessage } from '../checks/nodes/lost-majority.js';
-import { brokerUnit } from '../machines/broker/broker-service.js';
-import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
-import { hasBroker, type NodeFacts, runs, usesKhepri } from './facts.js';
-import type { Incident } from './incident.js';
-import { and, type Names } from './phrases.js';
-import type { Side } from './sides.js';
+import { goneForGoodAdvice, lostMajorityMessage } from '../checks/nodes/lost-majority.ts';
+import { brokerUnit } from '../machines/broker/broker-service.ts';
+import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../text/advice.ts';
+import { hasBroker, type NodeFacts, runs, usesKhepri } from './facts.ts';
+import type { Incident } from './incident.ts';
+import { and, type Names } from './phrases.ts';
+import type { Side } from './sides.ts';
 
 export function lostMajority(node: NodeFacts, { names, members }: Side): Incident {
   const missing = members.filter((name) => !names.includes(name));

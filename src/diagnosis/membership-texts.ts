@@ -1,12 +1,12 @@
 // The problem, the evidence and the advice for a node whose data, name or members are not those of its cluster.
 
-import { strayAdvice, strayMessage } from '../checks/nodes/cluster-id.js';
-import { headOf, hostOf } from '../config/addresses.js';
-import { brokerUnit } from '../machines/broker/broker-service.js';
-import { commandOnMachine, commandToType, containerOfNode, lines } from '../text/advice.js';
-import { type MachineFacts, type NodeFacts, runs } from './facts.js';
-import type { Incident } from './incident.js';
-import { and, type Names, subject } from './phrases.js';
+import { strayAdvice, strayMessage } from '../checks/nodes/cluster-id.ts';
+import { headOf, hostOf } from '../config/addresses.ts';
+import { brokerUnit } from '../machines/broker/broker-service.ts';
+import { commandOnMachine, commandToType, containerOfNode, lines } from '../text/advice.ts';
+import { type MachineFacts, type NodeFacts, runs } from './facts.ts';
+import type { Incident } from './incident.ts';
+import { and, type Names, subject } from './phrases.ts';
 
 const rejoinAdvice = (name: string): string =>
   `If it is meant to be gone, keep it stopped and remove it from the config file.\nTo move its data aside and join it again: ${commandToType('repair-node', [name])}`;

@@ -1,9 +1,9 @@
 // The problem, the evidence and the advice for a node that is paused, cut off or partitioned.
 
-import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.js';
-import { type NodeFacts, usesKhepri } from './facts.js';
-import type { Incident } from './incident.js';
-import { and, type Names, networkAdvice, subject } from './phrases.js';
+import { commandToType, containerOfNode, lines, startAdvice } from '../text/advice.ts';
+import { type NodeFacts, usesKhepri } from './facts.ts';
+import type { Incident } from './incident.ts';
+import { and, type Names, networkAdvice, subject } from './phrases.ts';
 
 export const paused = ({ name }: NodeFacts, unreached: Names): Incident => ({
   node: name,

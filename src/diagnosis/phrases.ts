@@ -1,4 +1,4 @@
-import { commandToType } from '../text/advice.js';
+import { commandToType } from '../text/advice.ts';
 
 export type Names = readonly string[];
 

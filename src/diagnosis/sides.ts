@@ -1,4 +1,4 @@
-import { type ClusterView, type NodeFacts, ownMembers, viewOf } from './facts.js';
+import { type ClusterView, type NodeFacts, ownMembers, viewOf } from './facts.ts';
 
 /** Running nodes that work together: each sees the others, and none reports a partition from them. */
 export interface Side {

@@ -1,16 +1,16 @@
-import { listNodes } from '../api/nodes.js';
-import { getListeners } from '../api/overview.js';
-import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor-item.js';
-import { askEach, type NamedNode, withoutResult } from '../checks/facts/node-queries.js';
-import { reachTlsListeners } from '../checks/facts/tls-listeners.js';
-import type { HealthFinding } from '../checks/finding.js';
-import { withDiskUse } from '../checks/machine/disk-use.js';
-import { checkMemoryLimit } from '../checks/machine/memory-limit.js';
-import { judgeBrokenListeners } from '../checks/nodes/broken-listeners.js';
-import { alarmFinding, clusterAlarms } from '../checks/nodes/resources.js';
-import { checkReportedVhosts, checkVhosts } from '../checks/nodes/vhosts.js';
-import type { Node } from '../cluster/cluster.js';
-import { figuresByTool } from '../status/node-figures.js';
+import { listNodes } from '../api/nodes.ts';
+import { getListeners } from '../api/overview.ts';
+import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../checks/doctor-item.ts';
+import { askEach, type NamedNode, withoutResult } from '../checks/facts/node-queries.ts';
+import { reachTlsListeners } from '../checks/facts/tls-listeners.ts';
+import type { HealthFinding } from '../checks/finding.ts';
+import { withDiskUse } from '../checks/machine/disk-use.ts';
+import { checkMemoryLimit } from '../checks/machine/memory-limit.ts';
+import { judgeBrokenListeners } from '../checks/nodes/broken-listeners.ts';
+import { alarmFinding, clusterAlarms } from '../checks/nodes/resources.ts';
+import { checkReportedVhosts, checkVhosts } from '../checks/nodes/vhosts.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { figuresByTool } from '../status/node-figures.ts';
 
 /** Who answers at a node's API: the node itself, any member, or none. */
 export type HttpRoute = 'own' | 'shared' | 'none';

@@ -1,15 +1,15 @@
-import { type DoctorItem, failure, warning } from '../checks/doctor-item.js';
-import { withoutClientEntries } from '../checks/facts/log-entries.js';
-import type { InspectedNode } from '../checks/machine/connectivity.js';
-import { areUsedUp, describeUsedUp } from '../checks/machine/descriptors.js';
-import { readLogTail } from '../checks/machine/machine-inspection.js';
-import { hangingAdvice } from '../checks/nodes/reach.js';
-import type { Node } from '../cluster/cluster.js';
-import { isRunningViaTool } from '../cluster/discovery.js';
-import { ToolCannotConnect } from '../cluster/tool-connection.js';
-import { askHttp } from '../diagnosis/collect-facts.js';
-import { asUnknown } from '../errors.js';
-import { commandToType, containerOfNode, lines } from '../text/advice.js';
+import { type DoctorItem, failure, warning } from '../checks/doctor-item.ts';
+import { withoutClientEntries } from '../checks/facts/log-entries.ts';
+import type { InspectedNode } from '../checks/machine/connectivity.ts';
+import { areUsedUp, describeUsedUp } from '../checks/machine/descriptors.ts';
+import { readLogTail } from '../checks/machine/machine-inspection.ts';
+import { hangingAdvice } from '../checks/nodes/reach.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { isRunningViaTool } from '../cluster/discovery.ts';
+import { ToolCannotConnect } from '../cluster/tool-connection.ts';
+import { askHttp } from '../diagnosis/collect-facts.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType, containerOfNode, lines } from '../text/advice.ts';
 
 /**
  * Finds a fault of which the other checks see only symptoms, or nothing: no file descriptors, a host name with a stale

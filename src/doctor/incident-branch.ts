@@ -1,11 +1,11 @@
-import { type Branch, type DoctorItem, type ExaminedNode, failure } from '../checks/doctor-item.js';
-import { disabledFlags } from '../checks/facts/boot-failures.js';
-import { withoutResult } from '../checks/facts/node-queries.js';
-import type { Node } from '../cluster/cluster.js';
-import { diagnoseReplicas } from '../diagnosis/diagnose-node.js';
-import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
-import { CliError, Interrupted } from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
+import { type Branch, type DoctorItem, type ExaminedNode, failure } from '../checks/doctor-item.ts';
+import { disabledFlags } from '../checks/facts/boot-failures.ts';
+import { withoutResult } from '../checks/facts/node-queries.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { diagnoseReplicas } from '../diagnosis/diagnose-node.ts';
+import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.ts';
+import { CliError, Interrupted } from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
 
 /** These checks see only symptoms of an incident. Their advice, such as to start the node, would contradict it. */
 const symptomChecks = ['service', 'epmd', 'log', 'port', 'HTTP', 'login', 'version'];

@@ -1,13 +1,13 @@
 // Groups the warnings and errors of a broker's log by their wording, whether or not rabbitctl knows them.
 
-import { parseDisconnect } from '../checks/applications/disconnects.js';
-import { type LoggingNode, readSelected } from '../checks/applications/read-refusals.js';
-import { parseRefusal } from '../checks/applications/refusal.js';
-import { crashReasons } from '../checks/facts/crash-reasons.js';
-import { isAboutClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.js';
-import { shorten } from '../format/prose.js';
-import { script } from '../ssh/script.js';
-import { hideInLog } from '../text/hide-secrets.js';
+import { parseDisconnect } from '../checks/applications/disconnects.ts';
+import { type LoggingNode, readSelected } from '../checks/applications/read-refusals.ts';
+import { parseRefusal } from '../checks/applications/refusal.ts';
+import { crashReasons } from '../checks/facts/crash-reasons.ts';
+import { isAboutClient, logEntries, timeOfEntry } from '../checks/facts/log-entries.ts';
+import { shorten } from '../format/prose.ts';
+import { script } from '../ssh/script.ts';
+import { hideInLog } from '../text/hide-secrets.ts';
 
 export interface LogGroup {
   readonly level: string;

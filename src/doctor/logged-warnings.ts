@@ -1,12 +1,12 @@
-import { listLogFiles } from '../checks/applications/read-refusals.js';
-import { type DoctorItem, type ExaminedNode, firstFailure, ok, warning } from '../checks/doctor-item.js';
-import { askEach, withoutResult } from '../checks/facts/node-queries.js';
-import { formatNumber, type HealthFinding, type HealthNote, type Subject } from '../checks/finding.js';
-import type { Node } from '../cluster/cluster.js';
-import { asUnknown } from '../errors.js';
-import { visible } from '../format/visible.js';
-import { commandToType, lines } from '../text/advice.js';
-import { type LogGroup, readLogGroups } from './log-groups.js';
+import { listLogFiles } from '../checks/applications/read-refusals.ts';
+import { type DoctorItem, type ExaminedNode, firstFailure, ok, warning } from '../checks/doctor-item.ts';
+import { askEach, withoutResult } from '../checks/facts/node-queries.ts';
+import { formatNumber, type HealthFinding, type HealthNote, type Subject } from '../checks/finding.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { asUnknown } from '../errors.ts';
+import { visible } from '../format/visible.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { type LogGroup, readLogGroups } from './log-groups.ts';
 
 export interface HeardLog {
   /** Undefined if the log was not read. */

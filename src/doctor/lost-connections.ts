@@ -1,7 +1,7 @@
-import type { Disconnect, DisconnectKind } from '../checks/applications/disconnects.js';
-import { type DoctorItem, warning } from '../checks/doctor-item.js';
-import { joinNames } from '../checks/finding.js';
-import { commandToType } from '../text/advice.js';
+import type { Disconnect, DisconnectKind } from '../checks/applications/disconnects.ts';
+import { type DoctorItem, warning } from '../checks/doctor-item.ts';
+import { joinNames } from '../checks/finding.ts';
+import { commandToType } from '../text/advice.ts';
 
 /** Warns of each cause for which clients have lost a connection or a channel at least three times of late. */
 export function judgeDisconnects(node: string, disconnects: readonly Disconnect[], now: number): readonly DoctorItem[] {

@@ -1,8 +1,8 @@
-import { type Refusal, withoutNames } from '../checks/applications/refusal.js';
-import { lacksAccess } from '../checks/applications/refusal-advice.js';
-import { shownName } from '../format/visible.js';
-import { commandToType, lines } from '../text/advice.js';
-import { permissionChangeText } from '../versions/permission-changes.js';
+import { type Refusal, withoutNames } from '../checks/applications/refusal.ts';
+import { lacksAccess } from '../checks/applications/refusal-advice.ts';
+import { shownName } from '../format/visible.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { permissionChangeText } from '../versions/permission-changes.ts';
 
 /**
  * Returns the remedy for a client that lacks a password, a permission, a queue or an exchange. A run does not advise

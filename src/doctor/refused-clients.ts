@@ -1,15 +1,15 @@
-import { listVhosts } from '../api/vhosts.js';
-import { listLogFiles, readClientLog } from '../checks/applications/read-refusals.js';
-import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.js';
-import { refusalAdvice } from '../checks/applications/refusal-advice.js';
-import { type DoctorItem, failure, ok, warning } from '../checks/doctor-item.js';
-import { askEach, withoutResult } from '../checks/facts/node-queries.js';
-import type { Node } from '../cluster/cluster.js';
-import { asUnknown } from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
-import { judgeDisconnects } from './lost-connections.js';
-import { missingAccessAdvice } from './missing-access.js';
-import { judgeTimeouts } from './slow-consumers.js';
+import { listVhosts } from '../api/vhosts.ts';
+import { listLogFiles, readClientLog } from '../checks/applications/read-refusals.ts';
+import { continuesAfter, lastTime, mergeRefusals, type Refusal, refusalsText } from '../checks/applications/refusal.ts';
+import { refusalAdvice } from '../checks/applications/refusal-advice.ts';
+import { type DoctorItem, failure, ok, warning } from '../checks/doctor-item.ts';
+import { askEach, withoutResult } from '../checks/facts/node-queries.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { judgeDisconnects } from './lost-connections.ts';
+import { missingAccessAdvice } from './missing-access.ts';
+import { judgeTimeouts } from './slow-consumers.ts';
 
 /** Searches a node's log for clients that it refuses or throws out. Over HTTP, the node says where its log is. */
 export async function checkRefusedClients(node: Node, answersHttp: boolean): Promise<readonly DoctorItem[]> {

@@ -1,4 +1,4 @@
-import type { ManagementApi } from '../api/management-api.js';
+import type { ManagementApi } from '../api/management-api.ts';
 import {
   type Branch,
   type DoctorItem,
@@ -6,36 +6,36 @@ import {
   failure,
   firstFailure,
   skipped,
-} from '../checks/doctor-item.js';
-import { membersUnlessSlow } from '../checks/facts/silent-nodes.js';
-import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/facts/snapshot.js';
-import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/machine/connectivity.js';
-import { describeLogs } from '../checks/machine/disk-use.js';
-import { checkMachine } from '../checks/machine/machine.js';
-import { inspectMachine } from '../checks/machine/machine-inspection.js';
-import { hangs } from '../checks/nodes/reach.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { addressOfCluster } from '../cluster/load-balancer.js';
-import { findRealName } from '../cluster/real-name.js';
-import type { Settings } from '../config/settings.js';
-import { factsUnlessSound } from '../diagnosis/collect-facts.js';
-import { diagnose } from '../diagnosis/diagnose.js';
-import { ownMembers } from '../diagnosis/facts.js';
-import { isGivenUp } from '../diagnosis/given-up.js';
-import { asUnknown } from '../errors.js';
-import { type Paint, painter, type StreamColours } from '../format/colours.js';
-import { folded } from '../format/prose.js';
-import type { Result } from '../format/result.js';
-import { visible, visibleJson } from '../format/visible.js';
-import { unlessLocalFailure } from '../system/local-failure.js';
-import { commandToType, lines } from '../text/advice.js';
-import { hideInReport } from '../text/hide-secrets.js';
-import { checkAlarmThreshold, checkBroker, checkTlsListeners } from './broker-branch.js';
-import { findHiddenCause } from './hidden-cause.js';
-import { withHiddenCause, withIncident, withoutCookieCopy, withoutUpgrade, withReplicas } from './incident-branch.js';
-import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.js';
-import { checkRefusedClients } from './refused-clients.js';
-import { findSilent, ifMachineSilent, silentBranch } from './silent-branch.js';
+} from '../checks/doctor-item.ts';
+import { membersUnlessSlow } from '../checks/facts/silent-nodes.ts';
+import { askNodesVia, type NodeAnswers, rowOf, withApi } from '../checks/facts/snapshot.ts';
+import { checkHttpAccess, checkPeerConnections, type InspectedNode } from '../checks/machine/connectivity.ts';
+import { describeLogs } from '../checks/machine/disk-use.ts';
+import { checkMachine } from '../checks/machine/machine.ts';
+import { inspectMachine } from '../checks/machine/machine-inspection.ts';
+import { hangs } from '../checks/nodes/reach.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { addressOfCluster } from '../cluster/load-balancer.ts';
+import { findRealName } from '../cluster/real-name.ts';
+import type { Settings } from '../config/settings.ts';
+import { factsUnlessSound } from '../diagnosis/collect-facts.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import { ownMembers } from '../diagnosis/facts.ts';
+import { isGivenUp } from '../diagnosis/given-up.ts';
+import { asUnknown } from '../errors.ts';
+import { type Paint, painter, type StreamColours } from '../format/colours.ts';
+import { folded } from '../format/prose.ts';
+import type { Result } from '../format/result.ts';
+import { visible, visibleJson } from '../format/visible.ts';
+import { unlessLocalFailure } from '../system/local-failure.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { hideInReport } from '../text/hide-secrets.ts';
+import { checkAlarmThreshold, checkBroker, checkTlsListeners } from './broker-branch.ts';
+import { findHiddenCause } from './hidden-cause.ts';
+import { withHiddenCause, withIncident, withoutCookieCopy, withoutUpgrade, withReplicas } from './incident-branch.ts';
+import { type HeardLog, hearLog, type Symptom, symptomsTitle, withWarnings } from './logged-warnings.ts';
+import { checkRefusedClients } from './refused-clients.ts';
+import { findSilent, ifMachineSilent, silentBranch } from './silent-branch.ts';
 
 /** The part of the command context that `doctor` uses. */
 export interface DoctorContext {

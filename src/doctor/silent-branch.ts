@@ -1,11 +1,11 @@
-import { never } from '../async/clock.js';
-import { type Branch, failure } from '../checks/doctor-item.js';
-import { silenceOfMachine } from '../checks/facts/silent-nodes.js';
-import { askNodes, type NodeAnswers } from '../checks/facts/snapshot.js';
-import type { InspectedMachine } from '../checks/machine/machine-inspection.js';
-import { hangingAdvice, hangs } from '../checks/nodes/reach.js';
-import type { Node } from '../cluster/cluster.js';
-import { commandToType, lines } from '../text/advice.js';
+import { never } from '../async/clock.ts';
+import { type Branch, failure } from '../checks/doctor-item.ts';
+import { silenceOfMachine } from '../checks/facts/silent-nodes.ts';
+import { askNodes, type NodeAnswers } from '../checks/facts/snapshot.ts';
+import type { InspectedMachine } from '../checks/machine/machine-inspection.ts';
+import { hangingAdvice, hangs } from '../checks/nodes/reach.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { commandToType, lines } from '../text/advice.ts';
 
 type SilentNodes = ReadonlyMap<string, NodeAnswers>;
 

@@ -1,14 +1,14 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listQueues, type Queue } from '../api/queues.js';
-import type { ConsumerTimeout } from '../checks/applications/consumer-timeouts.js';
-import { lastTime } from '../checks/applications/refusal.js';
-import { putSetting } from '../checks/applications/refusal-advice.js';
-import { type DoctorItem, warning } from '../checks/doctor-item.js';
-import { formatNumber, queueName } from '../checks/finding.js';
-import { asUnknown } from '../errors.js';
-import { exactPatterns } from '../queues/quorum/policies.js';
-import { commandToType, lines } from '../text/advice.js';
-import { andMore } from '../text/first-few.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listQueues, type Queue } from '../api/queues.ts';
+import type { ConsumerTimeout } from '../checks/applications/consumer-timeouts.ts';
+import { lastTime } from '../checks/applications/refusal.ts';
+import { putSetting } from '../checks/applications/refusal-advice.ts';
+import { type DoctorItem, warning } from '../checks/doctor-item.ts';
+import { formatNumber, queueName } from '../checks/finding.ts';
+import { asUnknown } from '../errors.ts';
+import { exactPatterns } from '../queues/quorum/policies.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { andMore } from '../text/first-few.ts';
 
 /** Reports the consumer timeouts of the last hour. Without `api`, it cannot advise a policy. */
 export async function judgeTimeouts(

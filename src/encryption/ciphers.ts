@@ -1,9 +1,9 @@
 import { createCipheriv, createDecipheriv, getCipherInfo, getHashes, pbkdf2Sync, randomBytes } from 'node:crypto';
-import { CheckFailed, DataError } from '../errors.js';
-import { decodeTerm } from '../format/erlang/external-term.js';
-import type { Term } from '../format/erlang/term.js';
-import { commandToType } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { CheckFailed, DataError } from '../errors.ts';
+import { decodeTerm } from '../format/erlang/external-term.ts';
+import type { Term } from '../format/erlang/term.ts';
+import { commandToType } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 export interface Encryption {
   /** The Erlang name: `aes_256_cbc`. */

@@ -1,11 +1,11 @@
-import { integer, option, optional, secret, text } from '../cli/flags/input.js';
-import type { NodeVersion } from '../cluster/cluster.js';
-import { DataError, UsageError } from '../errors.js';
-import { encodeTerm } from '../format/erlang/external-term.js';
-import { parseErlang } from '../format/erlang/parse.js';
-import { printErlang } from '../format/erlang/print.js';
-import { Atom, type Term, Tuple } from '../format/erlang/term.js';
-import { checkEncryption, defaultEncryption, type Encryption, encryptValue } from './ciphers.js';
+import { integer, option, optional, secret, text } from '../cli/flags/input.ts';
+import type { NodeVersion } from '../cluster/cluster.ts';
+import { DataError, UsageError } from '../errors.ts';
+import { encodeTerm } from '../format/erlang/external-term.ts';
+import { parseErlang } from '../format/erlang/parse.ts';
+import { printErlang } from '../format/erlang/print.ts';
+import { Atom, type Term, Tuple } from '../format/erlang/term.ts';
+import { checkEncryption, defaultEncryption, type Encryption, encryptValue } from './ciphers.ts';
 
 /** Options of encode, decode, encrypt_conf_value and decrypt_conf_value. */
 export const encryptionFlags = {

@@ -1,10 +1,10 @@
-import type { Context } from '../cli/declaration/context.js';
-import { option, text, type Values } from '../cli/flags/input.js';
-import type { Node } from '../cluster/cluster.js';
-import { CheckFailed, DataError, UsageError } from '../errors.js';
-import { noOutput, type Result } from '../format/result.js';
-import { commandToType } from '../text/advice.js';
-import { readText } from '../text/text-lines.js';
+import type { Context } from '../cli/declaration/context.ts';
+import { option, text, type Values } from '../cli/flags/input.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { CheckFailed, DataError, UsageError } from '../errors.ts';
+import { noOutput, type Result } from '../format/result.ts';
+import { commandToType } from '../text/advice.ts';
+import { readText } from '../text/text-lines.ts';
 
 /** Arguments and options of add_signing_key and add_uaa_key. */
 export const signingKeyInput = {

@@ -1,6 +1,6 @@
-import type { Term } from './erlang/term.js';
-import type { Heading, RowFormatter } from './formatter.js';
-import { keysAndValues, tableCell } from './table-cell.js';
+import type { Term } from './erlang/term.ts';
+import type { Heading, RowFormatter } from './formatter.ts';
+import { keysAndValues, tableCell } from './table-cell.ts';
 
 /** Like the node tools for a single value: their CSV library ends lines with CRLF, and their printer adds a newline. */
 export function formatValue(value: Term): string {

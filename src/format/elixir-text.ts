@@ -1,4 +1,4 @@
-import { printErlangLine } from './erlang/print.js';
+import { printErlangLine } from './erlang/print.ts';
 import {
   AmqpTable,
   Atom,
@@ -9,7 +9,7 @@ import {
   type Properties,
   type Term,
   Tuple,
-} from './erlang/term.js';
+} from './erlang/term.ts';
 
 /**
  * Formats a term on one line like Elixir's `inspect`, the node tools' fallback for non-strings. Does not truncate long

@@ -1,7 +1,7 @@
-import { printErlang } from './erlang/print.js';
-import type { Term } from './erlang/term.js';
-import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { proplist } from './table-cell.js';
+import { printErlang } from './erlang/print.ts';
+import type { Term } from './erlang/term.ts';
+import type { FormatOptions, Heading, RowFormatter } from './formatter.ts';
+import { proplist } from './table-cell.ts';
 
 /** The term as Erlang's `~p` prints it. */
 export const formatValue = (value: Term, { otp }: FormatOptions): string => `${printErlang(value, { otp })}\n`;

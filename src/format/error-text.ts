@@ -1,9 +1,9 @@
-import { CheckReport, CliError } from '../errors.js';
-import { hideInReport } from '../text/hide-secrets.js';
-import { type Paint, painter } from './colours.js';
-import type { Properties } from './erlang/term.js';
-import { jsonText } from './json-value.js';
-import { visibleLines } from './visible.js';
+import { CheckReport, CliError } from '../errors.ts';
+import { hideInReport } from '../text/hide-secrets.ts';
+import { type Paint, painter } from './colours.ts';
+import type { Properties } from './erlang/term.ts';
+import { jsonText } from './json-value.ts';
+import { visibleLines } from './visible.ts';
 
 export interface ErrorTextOptions {
   /** A JSON formatter was asked for. */

@@ -1,7 +1,7 @@
-import { Defect, UsageError } from '../errors.js';
-import { nearest } from '../text/nearest.js';
-import type { Term } from './erlang/term.js';
-import type { Layout, Row, Rows } from './result.js';
+import { Defect, UsageError } from '../errors.ts';
+import { nearest } from '../text/nearest.ts';
+import type { Term } from './erlang/term.ts';
+import type { Layout, Row, Rows } from './result.ts';
 
 export interface FormatOptions extends Layout {
   readonly padToHeader: boolean;
@@ -28,17 +28,17 @@ export interface RowFormatter {
 }
 
 const formatters: Readonly<Record<string, () => Promise<Formatter>>> = {
-  table: () => import('./table.js'),
-  pretty_table: () => import('./pretty_table.js'),
-  csv: () => import('./csv.js'),
-  json: () => import('./json.js'),
-  json_stream: async () => (await import('./json.js')).jsonStream,
-  erlang: () => import('./erlang.js'),
-  string: async () => (await import('./string-formatters.js')).string,
-  string_per_line: async () => (await import('./string-formatters.js')).stringPerLine,
-  inspect: async () => (await import('./string-formatters.js')).inspect,
-  report: async () => (await import('./string-formatters.js')).report,
-  encrypted_conf_value: async () => (await import('./string-formatters.js')).encryptedConfValue,
+  table: () => import('./table.ts'),
+  pretty_table: () => import('./pretty_table.ts'),
+  csv: () => import('./csv.ts'),
+  json: () => import('./json.ts'),
+  json_stream: async () => (await import('./json.ts')).jsonStream,
+  erlang: () => import('./erlang.ts'),
+  string: async () => (await import('./string-formatters.ts')).string,
+  string_per_line: async () => (await import('./string-formatters.ts')).stringPerLine,
+  inspect: async () => (await import('./string-formatters.ts')).inspect,
+  report: async () => (await import('./string-formatters.ts')).report,
+  encrypted_conf_value: async () => (await import('./string-formatters.ts')).encryptedConfValue,
 };
 
 export const formatterNames: readonly string[] = Object.keys(formatters);

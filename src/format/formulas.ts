@@ -1,6 +1,6 @@
 // Clients choose names, and a spreadsheet evaluates a cell that begins like a formula.
 
-import type { Outlet } from './outlet.js';
+import type { Outlet } from './outlet.ts';
 
 /** Where the list separator is a semicolon, a spreadsheet starts a cell after each one, in spite of the quotes. */
 export const withoutFormulas = (text: string): string => text.replace(/(^|;)(?=[\s"]*[-=+@－＝＋＠])/g, "$1'");

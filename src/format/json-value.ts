@@ -1,4 +1,4 @@
-import { printFloat } from './erlang/print-leaves.js';
+import { printFloat } from './erlang/print-leaves.ts';
 import {
   AmqpTable,
   Atom,
@@ -9,8 +9,8 @@ import {
   Opaque,
   type Term,
   Tuple,
-} from './erlang/term.js';
-import { tableCell } from './table-cell.js';
+} from './erlang/term.ts';
+import { tableCell } from './table-cell.ts';
 
 /** Formats a term as one line of JSON. Matches the node tools' JSON except where that loses data. */
 export function jsonText(term: Term): string {

@@ -1,7 +1,7 @@
-import type { Term } from './erlang/term.js';
-import { bracketedList, type Formatter, type Heading, type RowFormatter } from './formatter.js';
-import { jsonObject, jsonText } from './json-value.js';
-import type { Row } from './result.js';
+import type { Term } from './erlang/term.ts';
+import { bracketedList, type Formatter, type Heading, type RowFormatter } from './formatter.ts';
+import { jsonObject, jsonText } from './json-value.ts';
+import type { Row } from './result.ts';
 
 /** One line; a bare string becomes a `message`. */
 export const formatValue = (value: Term): string =>

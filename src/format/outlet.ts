@@ -1,5 +1,5 @@
-import { fileError } from '../system/file-error.js';
-import { visibleOutput } from './visible.js';
+import { fileError } from '../system/file-error.ts';
+import { visibleOutput } from './visible.ts';
 
 /** An output destination: a stream, a stream with a line prefix, or memory. */
 export interface Outlet {

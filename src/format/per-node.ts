@@ -1,12 +1,12 @@
-import { painter } from './colours.js';
-import { errorText, exitCodeOf } from './error-text.js';
-import { isJson } from './formatter.js';
-import { jsonText } from './json-value.js';
-import type { Outlet, Outlets } from './outlet.js';
-import type { PrintOptions } from './print.js';
-import { displayWidth } from './prose.js';
-import type { PerNode, Result } from './result.js';
-import { visibleJson, visibleLines } from './visible.js';
+import { painter } from './colours.ts';
+import { errorText, exitCodeOf } from './error-text.ts';
+import { isJson } from './formatter.ts';
+import { jsonText } from './json-value.ts';
+import type { Outlet, Outlets } from './outlet.ts';
+import type { PrintOptions } from './print.ts';
+import { displayWidth } from './prose.ts';
+import type { PerNode, Result } from './result.ts';
+import { visibleJson, visibleLines } from './visible.ts';
 
 type ResultPrinter = (result: Result, options: PrintOptions, outlets: Outlets) => Promise<number>;
 

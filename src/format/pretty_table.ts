@@ -1,10 +1,10 @@
 import Table from 'cli-table3';
-import { printErlang } from './erlang/print.js';
-import type { Term } from './erlang/term.js';
-import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import type { Row } from './result.js';
-import { keysAndValues, tableCell } from './table-cell.js';
-import { visible, visibleLines } from './visible.js';
+import { printErlang } from './erlang/print.ts';
+import type { Term } from './erlang/term.ts';
+import type { FormatOptions, Heading, RowFormatter } from './formatter.ts';
+import type { Row } from './result.ts';
+import { keysAndValues, tableCell } from './table-cell.ts';
+import { visible, visibleLines } from './visible.ts';
 
 /** A map or proplist as a table of one row, anything else in a box of its own. */
 export function formatValue(value: Term, options: FormatOptions): string {

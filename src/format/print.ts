@@ -1,10 +1,10 @@
-import { hideSecrets } from '../text/hide-secrets.js';
-import { painter, type StreamColours } from './colours.js';
-import type { Term } from './erlang/term.js';
-import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.js';
-import { type Outlet, type Outlets, type OutStream, outlet, pipeFilter, terminalFilter } from './outlet.js';
-import type { PassThroughResult, Result, Rows, Sink } from './result.js';
-import { visibleLines } from './visible.js';
+import { hideSecrets } from '../text/hide-secrets.ts';
+import { painter, type StreamColours } from './colours.ts';
+import type { Term } from './erlang/term.ts';
+import { type FormatOptions, type Formatter, isJson, isMachineReadable, loadFormatter } from './formatter.ts';
+import { type Outlet, type Outlets, type OutStream, outlet, pipeFilter, terminalFilter } from './outlet.ts';
+import type { PassThroughResult, Result, Rows, Sink } from './result.ts';
+import { visibleLines } from './visible.ts';
 
 export interface PrintOptions {
   readonly formatter: string;
@@ -47,7 +47,7 @@ export async function printBanner(options: PrintOptions, streams: Streams): Prom
 async function printTo(result: Result, options: PrintOptions, outlets: Outlets): Promise<number> {
   // Each node's result comes here again, before its lines get their prefix.
   if (options.guardsFormulas && ['value', 'rows', 'passed'].includes(result.kind)) {
-    const stdout = (await import('./formulas.js')).guardingOutlet(outlets.stdout);
+    const stdout = (await import('./formulas.ts')).guardingOutlet(outlets.stdout);
     return printTo(result, { ...options, guardsFormulas: false }, { ...outlets, stdout }).finally(stdout.end);
   }
   switch (result.kind) {
@@ -62,7 +62,7 @@ async function printTo(result: Result, options: PrintOptions, outlets: Outlets):
     case 'passed':
       return streamToolOutput(result, outlets);
     case 'perNode': {
-      const { printPerNode } = await import('./per-node.js');
+      const { printPerNode } = await import('./per-node.ts');
       return printPerNode(result, options, outlets, printTo);
     }
   }
@@ -122,7 +122,7 @@ async function printBytes(chunks: AsyncIterable<Uint8Array>, { stdout }: Outlets
 async function formatterFor(options: PrintOptions, { terminal }: Outlet): Promise<Formatter> {
   const formatter = await loadFormatter(options.formatter);
   if (!options.forPeople && !terminal) return formatter;
-  const { forPeople, forTerminal } = await import('./terminal-table.js');
+  const { forPeople, forTerminal } = await import('./terminal-table.ts');
   return (options.forPeople ? forPeople : forTerminal)(options.formatter, formatter);
 }
 

@@ -1,4 +1,4 @@
-import { commandStartIn } from '../text/advice.js';
+import { commandStartIn } from '../text/advice.ts';
 
 /** `1 node`, `3 nodes`. */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

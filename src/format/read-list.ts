@@ -1,6 +1,6 @@
-import { parseErlang } from './erlang/parse.js';
-import { Atom, Dictionary, Float, isProperties, type Term, Tuple } from './erlang/term.js';
-import type { Row } from './result.js';
+import { parseErlang } from './erlang/parse.ts';
+import { Atom, Dictionary, Float, isProperties, type Term, Tuple } from './erlang/term.ts';
+import type { Row } from './result.ts';
 
 export type ListFormat = 'table' | 'json' | 'erlang';
 

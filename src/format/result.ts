@@ -1,5 +1,5 @@
-import type { Paint } from './colours.js';
-import { Atom, type Term } from './erlang/term.js';
+import type { Paint } from './colours.ts';
+import { Atom, type Term } from './erlang/term.ts';
 
 export type Row = readonly Term[];
 export type Sink = (stream: 'stdout' | 'stderr', chunk: Uint8Array) => void | Promise<void>;

@@ -1,4 +1,4 @@
-import { displayWidth, shorten } from './prose.js';
+import { displayWidth, shorten } from './prose.ts';
 
 /**
  * For a column that cannot grow: returns a function that shortens each of `texts` to `width`, and no two to the same

@@ -1,8 +1,8 @@
-import { inspectTerm, stringOrInspect } from './elixir-text.js';
-import type { Term } from './erlang/term.js';
-import { bracketedList, type Formatter } from './formatter.js';
-import * as table from './table.js';
-import { proplist } from './table-cell.js';
+import { inspectTerm, stringOrInspect } from './elixir-text.ts';
+import type { Term } from './erlang/term.ts';
+import { bracketedList, type Formatter } from './formatter.ts';
+import * as table from './table.ts';
+import { proplist } from './table-cell.ts';
 
 export const string: Formatter = {
   /** Prints a string unchanged and a list with one item per line. */

@@ -1,6 +1,6 @@
-import { printErlangLine } from './erlang/print.js';
-import { Atom, Dictionary, Float, isProperties, Opaque, type Term, Tuple } from './erlang/term.js';
-import type { Row } from './result.js';
+import { printErlangLine } from './erlang/print.ts';
+import { Atom, Dictionary, Float, isProperties, Opaque, type Term, Tuple } from './erlang/term.ts';
+import type { Row } from './result.ts';
 
 /** Formats a table or CSV cell like the node tools: strings unquoted and unescaped, other terms close to Erlang syntax. */
 export function tableCell(term: Term): string {

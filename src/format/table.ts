@@ -1,9 +1,9 @@
-import { inspectTerm } from './elixir-text.js';
-import type { Term } from './erlang/term.js';
-import type { FormatOptions, Heading, RowFormatter } from './formatter.js';
-import { graphemeCount } from './prose.js';
-import { keysAndValues, tableCell } from './table-cell.js';
-import { visible } from './visible.js';
+import { inspectTerm } from './elixir-text.ts';
+import type { Term } from './erlang/term.ts';
+import type { FormatOptions, Heading, RowFormatter } from './formatter.ts';
+import { graphemeCount } from './prose.ts';
+import { keysAndValues, tableCell } from './table-cell.ts';
+import { visible } from './visible.ts';
 
 /** Prints a map or proplist as a one-row table, a list with one item per line, and other values directly. */
 export function formatValue(value: Term, options: FormatOptions): string {

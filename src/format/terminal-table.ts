@@ -1,12 +1,12 @@
 import Table from 'cli-table3';
-import { Float, type Term } from './erlang/term.js';
-import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.js';
-import { displayWidth, shorten } from './prose.js';
-import { type Layout, type Row, unknownCell } from './result.js';
-import { shortenMiddle, widthApart } from './shorten-apart.js';
-import * as table from './table.js';
-import { isNumber, keysAndValues, tableCell } from './table-cell.js';
-import { visible, visibleJson, visibleLines, visibleText } from './visible.js';
+import { Float, type Term } from './erlang/term.ts';
+import { type FormatOptions, type Formatter, type Heading, isJson, type RowFormatter } from './formatter.ts';
+import { displayWidth, shorten } from './prose.ts';
+import { type Layout, type Row, unknownCell } from './result.ts';
+import { shortenMiddle, widthApart } from './shorten-apart.ts';
+import * as table from './table.ts';
+import { isNumber, keysAndValues, tableCell } from './table-cell.ts';
+import { visible, visibleJson, visibleLines, visibleText } from './visible.ts';
 
 /** Returns a more readable variant of the formatter for a terminal, with the same content. */
 export function forPeople(name: string, plain: Formatter): Formatter {

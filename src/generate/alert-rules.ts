@@ -1,6 +1,6 @@
-import { resolveThreshold, type ThresholdName, thresholdNames, thresholds } from '../config/health-thresholds.js';
-import type { Settings } from '../config/settings.js';
-import { visible } from '../format/visible.js';
+import { resolveThreshold, type ThresholdName, thresholdNames, thresholds } from '../config/health-thresholds.ts';
+import type { Settings } from '../config/settings.ts';
+import { visible } from '../format/visible.ts';
 
 export interface AlertOptions {
   /** The labels `cluster` and `job` of the scrape configuration. */

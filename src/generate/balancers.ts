@@ -1,9 +1,9 @@
-import type { Cluster } from '../cluster/cluster.js';
-import { type BalancerProtocol, defaultBalancedProtocols, isPlainHttp } from '../cluster/load-balancer.js';
-import { DataError } from '../errors.js';
-import type { Result } from '../format/result.js';
-import { type ClusterServices, clusterServices, type Service } from './cluster-services.js';
-import { describeDownNodes, fileResult, formatEndpoint, headerComment, serverName } from './file-text.js';
+import type { Cluster } from '../cluster/cluster.ts';
+import { type BalancerProtocol, defaultBalancedProtocols, isPlainHttp } from '../cluster/load-balancer.ts';
+import { DataError } from '../errors.ts';
+import type { Result } from '../format/result.ts';
+import { type ClusterServices, clusterServices, type Service } from './cluster-services.ts';
+import { describeDownNodes, fileResult, formatEndpoint, headerComment, serverName } from './file-text.ts';
 
 export interface BalancerContext {
   readonly cluster: Cluster;

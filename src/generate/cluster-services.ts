@@ -1,10 +1,10 @@
-import { getListeners, hasStatisticsDisabled, isUnixSocket, type Listener } from '../api/overview.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { memberNames } from '../cluster/discovery.js';
-import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.js';
-import { hostOf, isLoopback } from '../config/addresses.js';
-import { CheckFailed, CliError, DataError, Interrupted } from '../errors.js';
-import { clusterListenersByTool } from '../status/node-figures.js';
+import { getListeners, hasStatisticsDisabled, isUnixSocket, type Listener } from '../api/overview.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { memberNames } from '../cluster/discovery.ts';
+import { type BalancerProtocol, listenerProtocols, protocolNames } from '../cluster/load-balancer.ts';
+import { hostOf, isLoopback } from '../config/addresses.ts';
+import { CheckFailed, CliError, DataError, Interrupted } from '../errors.ts';
+import { clusterListenersByTool } from '../status/node-figures.ts';
 
 /** One protocol of the cluster and each node's endpoint for it. */
 export interface Service {

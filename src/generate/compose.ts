@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import type { DefinedObjects } from '../definitions/defined-objects.js';
-import { hashPassword } from '../definitions/password-hash.js';
-import { DataError, FileError, UsageError } from '../errors.js';
-import { type Result, value } from '../format/result.js';
-import { versionInTag, versionVariable } from '../machines/packages/image-tag.js';
-import { writingFile } from '../system/file-error.js';
-import { makePrivateDirectory } from '../system/make-folder.js';
-import { commandForConfig, commandHere } from '../text/advice.js';
-import { fileResult, formatEndpoint } from './file-text.js';
+import type { DefinedObjects } from '../definitions/defined-objects.ts';
+import { hashPassword } from '../definitions/password-hash.ts';
+import { DataError, FileError, UsageError } from '../errors.ts';
+import { type Result, value } from '../format/result.ts';
+import { versionInTag, versionVariable } from '../machines/packages/image-tag.ts';
+import { writingFile } from '../system/file-error.ts';
+import { makePrivateDirectory } from '../system/make-folder.ts';
+import { commandForConfig, commandHere } from '../text/advice.ts';
+import { fileResult, formatEndpoint } from './file-text.ts';
 import {
   bootDefinitions,
   definitionsText,
@@ -20,7 +20,7 @@ import {
   startWithImport,
   warnOfEvenSize,
   yamlText,
-} from './new-cluster.js';
+} from './new-cluster.ts';
 
 interface ComposeOptions extends NewCluster {
   readonly admin: string;

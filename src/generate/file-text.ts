@@ -1,6 +1,6 @@
-import type { Result } from '../format/result.js';
-import { visible } from '../format/visible.js';
-import type { ClusterServices, Server, Service } from './cluster-services.js';
+import type { Result } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
+import type { ClusterServices, Server, Service } from './cluster-services.ts';
 
 /**
  * Builds the header comment that names the file's source and any missing nodes. It has no timestamp, so the output is

@@ -1,15 +1,15 @@
 import { stringify } from 'yaml';
-import { objectKinds } from '../api/definitions.js';
-import { printJson } from '../api/json.js';
-import { runParameters } from '../cluster/stored-runs/lock-record.js';
-import { hasMigration, withoutMigration } from '../cluster/stored-runs/migration-objects.js';
-import { DefinedObjects } from '../definitions/defined-objects.js';
-import { withoutUndefinedType } from '../definitions/import.js';
-import { findObstacles, obstacleText } from '../definitions/import-obstacles.js';
-import { placeDefinitions } from '../definitions/placement.js';
-import { fileSource, loadDefinitions, requireDefinitions } from '../definitions/read-definitions.js';
-import { DataError } from '../errors.js';
-import { type Feature, hasFeature } from '../versions/capabilities.js';
+import { objectKinds } from '../api/definitions.ts';
+import { printJson } from '../api/json.ts';
+import { runParameters } from '../cluster/stored-runs/lock-record.ts';
+import { hasMigration, withoutMigration } from '../cluster/stored-runs/migration-objects.ts';
+import { DefinedObjects } from '../definitions/defined-objects.ts';
+import { withoutUndefinedType } from '../definitions/import.ts';
+import { findObstacles, obstacleText } from '../definitions/import-obstacles.ts';
+import { placeDefinitions } from '../definitions/placement.ts';
+import { fileSource, loadDefinitions, requireDefinitions } from '../definitions/read-definitions.ts';
+import { DataError } from '../errors.ts';
+import { type Feature, hasFeature } from '../versions/capabilities.ts';
 
 /** The options that `generate compose` and `generate kubernetes` share. */
 export interface NewCluster {

@@ -1,12 +1,12 @@
-import { getCurrentUser, setsOwnPermissions } from '../api/users.js';
-import { listVhosts } from '../api/vhosts.js';
-import { firstNode } from '../checks/facts/node-queries.js';
-import { answering, type Snapshot } from '../checks/facts/snapshot.js';
-import { type HealthFinding, joinNames, type NotChecked, subjectsNamed } from '../checks/finding.js';
-import type { Node } from '../cluster/cluster.js';
-import { asUnknown } from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
-import { andMore } from '../text/first-few.js';
+import { getCurrentUser, setsOwnPermissions } from '../api/users.ts';
+import { listVhosts } from '../api/vhosts.ts';
+import { firstNode } from '../checks/facts/node-queries.ts';
+import { answering, type Snapshot } from '../checks/facts/snapshot.ts';
+import { type HealthFinding, joinNames, type NotChecked, subjectsNamed } from '../checks/finding.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { andMore } from '../text/first-few.ts';
 
 /** Warns of virtual hosts that were to be checked, but are hidden from the user or do not exist. */
 export async function accessFindings(

@@ -1,10 +1,10 @@
-import type { Snapshot } from '../checks/facts/snapshot.js';
-import { type CheckName, type HealthFinding, namesOf, subjectsNamed, worstOf } from '../checks/finding.js';
-import { hangs } from '../checks/nodes/reach.js';
-import { askHttp, collectFacts, type HttpAnswer } from '../diagnosis/collect-facts.js';
-import { diagnose } from '../diagnosis/diagnose.js';
-import { type NodeFacts, usesKhepri } from '../diagnosis/facts.js';
-import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.js';
+import type { Snapshot } from '../checks/facts/snapshot.ts';
+import { type CheckName, type HealthFinding, namesOf, subjectsNamed, worstOf } from '../checks/finding.ts';
+import { hangs } from '../checks/nodes/reach.ts';
+import { askHttp, collectFacts, type HttpAnswer } from '../diagnosis/collect-facts.ts';
+import { diagnose } from '../diagnosis/diagnose.ts';
+import { type NodeFacts, usesKhepri } from '../diagnosis/facts.ts';
+import { concernsCluster, explanation, type Incident } from '../diagnosis/incident.ts';
 
 const symptomChecks: readonly CheckName[] = ['running', 'partitions', 'members', 'reach'];
 

@@ -1,7 +1,7 @@
-import { listGlobalParameters } from '../api/parameters.js';
-import { asRecord } from '../api/shapes.js';
-import { answering, membersOf, type NodeAnswers, noView } from '../checks/facts/snapshot.js';
-import type { HealthFinding } from '../checks/finding.js';
+import { listGlobalParameters } from '../api/parameters.ts';
+import { asRecord } from '../api/shapes.ts';
+import { answering, membersOf, type NodeAnswers, noView } from '../checks/facts/snapshot.ts';
+import type { HealthFinding } from '../checks/finding.ts';
 import {
   heartbeatIntervalMs,
   isDeadHere,
@@ -17,13 +17,13 @@ import {
   planParameter,
   thisOwner,
   vhostMovesParameter,
-} from '../cluster/stored-runs/lock-record.js';
-import { storedMigration } from '../cluster/stored-runs/migration-objects.js';
-import { unpacked } from '../cluster/stored-runs/packed-records.js';
-import { commandOf, type RunKind } from '../cluster/stored-runs/run-kind.js';
-import { parseVhostMoves, type VhostMove } from '../cluster/stored-runs/vhost-moves.js';
-import { CliError, DataError, Interrupted, NotPermitted } from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
+} from '../cluster/stored-runs/lock-record.ts';
+import { storedMigration } from '../cluster/stored-runs/migration-objects.ts';
+import { unpacked } from '../cluster/stored-runs/packed-records.ts';
+import { commandOf, type RunKind } from '../cluster/stored-runs/run-kind.ts';
+import { parseVhostMoves, type VhostMove } from '../cluster/stored-runs/vhost-moves.ts';
+import { CliError, DataError, Interrupted, NotPermitted } from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
 
 /** What the cluster has stored about runs, or why that is unknown. */
 export type Runs =

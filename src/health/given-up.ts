@@ -1,14 +1,14 @@
-import { answering, membersOf, type NodeAnswers } from '../checks/facts/snapshot.js';
-import type { HealthFinding } from '../checks/finding.js';
-import { type GivenUp, readGivenUp } from '../cluster/stored-runs/given-up.js';
-import { givenUpParameter } from '../cluster/stored-runs/lock-record.js';
-import { hasBroker, type NodeFacts } from '../diagnosis/facts.js';
-import { givenUpBy, mayHaveOldData } from '../diagnosis/given-up.js';
-import { explanation } from '../diagnosis/incident.js';
-import { givenUp } from '../diagnosis/majority-texts.js';
-import { asUnknown } from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
-import { type RunUnderWay, runLines } from './current-run.js';
+import { answering, membersOf, type NodeAnswers } from '../checks/facts/snapshot.ts';
+import type { HealthFinding } from '../checks/finding.ts';
+import { type GivenUp, readGivenUp } from '../cluster/stored-runs/given-up.ts';
+import { givenUpParameter } from '../cluster/stored-runs/lock-record.ts';
+import { hasBroker, type NodeFacts } from '../diagnosis/facts.ts';
+import { givenUpBy, mayHaveOldData } from '../diagnosis/given-up.ts';
+import { explanation } from '../diagnosis/incident.ts';
+import { givenUp } from '../diagnosis/majority-texts.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
+import { type RunUnderWay, runLines } from './current-run.ts';
 
 /** Asks one node of each member list, because the nodes that were given up may run again and lack the record. */
 export async function findGivenUp(nodes: readonly NodeAnswers[]): Promise<GivenUp | undefined> {

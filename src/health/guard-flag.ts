@@ -1,6 +1,6 @@
-import type { FeatureFlag } from '../api/feature-flags.js';
-import { listNodes } from '../api/nodes.js';
-import { askEach } from '../checks/facts/node-queries.js';
+import type { FeatureFlag } from '../api/feature-flags.ts';
+import { listNodes } from '../api/nodes.ts';
+import { askEach } from '../checks/facts/node-queries.ts';
 import {
   askToolAboutFlags,
   type FlagMember,
@@ -8,14 +8,14 @@ import {
   fromRow,
   khepriObstacle,
   readFlagMembers,
-} from '../checks/features/flag-guard.js';
-import { enablesRiskyFlag, judgeRiskyFlag, mayHaveOldQueues } from '../checks/features/old-queues.js';
-import { messageOf } from '../checks/finding.js';
-import { mayServeMqtt, retainedLoss } from '../checks/preflight/khepri.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import type { Settings } from '../config/settings.js';
-import { CheckFailed, type CliError } from '../errors.js';
-import { commandToType } from '../text/advice.js';
+} from '../checks/features/flag-guard.ts';
+import { enablesRiskyFlag, judgeRiskyFlag, mayHaveOldQueues } from '../checks/features/old-queues.ts';
+import { messageOf } from '../checks/finding.ts';
+import { mayServeMqtt, retainedLoss } from '../checks/preflight/khepri.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import type { Settings } from '../config/settings.ts';
+import { CheckFailed, type CliError } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
 
 interface Caller {
   readonly cluster: Cluster;

@@ -1,12 +1,12 @@
-import { listVhostLimits } from '../api/limits.js';
-import { firstNode } from '../checks/facts/node-queries.js';
-import type { Snapshot } from '../checks/facts/snapshot.js';
-import { type HealthFinding, type HealthNote, type Outcome, outcome, subjectsNamed } from '../checks/finding.js';
-import { commandsWithoutLock } from '../cluster/stored-runs/migration-objects.js';
-import { replacesQueues } from '../cluster/stored-runs/run-kind.js';
-import { openingCommand, type VhostMove, whyClosed } from '../cluster/stored-runs/vhost-moves.js';
-import { commandInCluster, commandToType, lines } from '../text/advice.js';
-import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.js';
+import { listVhostLimits } from '../api/limits.ts';
+import { firstNode } from '../checks/facts/node-queries.ts';
+import type { Snapshot } from '../checks/facts/snapshot.ts';
+import { type HealthFinding, type HealthNote, type Outcome, outcome, subjectsNamed } from '../checks/finding.ts';
+import { commandsWithoutLock } from '../cluster/stored-runs/migration-objects.ts';
+import { replacesQueues } from '../cluster/stored-runs/run-kind.ts';
+import { openingCommand, type VhostMove, whyClosed } from '../cluster/stored-runs/vhost-moves.ts';
+import { commandInCluster, commandToType, lines } from '../text/advice.ts';
+import { type ClosedVhost, isBlockingAlarm, isOwnRun, type Runs, type RunUnderWay } from './current-run.ts';
 
 /** Finds clients that a dead or paused run keeps out. `others` has the results of the checks of alarms and maintenance. */
 export function checkLockOut(runs: Runs, others: Outcome): Outcome {

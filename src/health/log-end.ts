@@ -1,8 +1,8 @@
-import { listLogFiles } from '../checks/applications/read-refusals.js';
-import { withoutCutEntry } from '../checks/facts/log-entries.js';
-import type { Node } from '../cluster/cluster.js';
-import { readContainerLog } from '../machines/containers/container-log.js';
-import { runAsOwner } from '../ssh/sudo.js';
+import { listLogFiles } from '../checks/applications/read-refusals.ts';
+import { withoutCutEntry } from '../checks/facts/log-entries.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { readContainerLog } from '../machines/containers/container-log.ts';
+import { runAsOwner } from '../ssh/sudo.ts';
 
 const lines = 3000;
 

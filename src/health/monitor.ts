@@ -1,19 +1,19 @@
-import type { Clock } from '../async/clock.js';
-import { type Level, levels, outcome } from '../checks/finding.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { addressOfCluster } from '../cluster/load-balancer.js';
-import { CliError, FileError, Interrupted } from '../errors.js';
-import { clockTime } from '../format/time-text.js';
-import { visibleLines } from '../format/visible.js';
-import { localHost } from '../ssh/local.js';
-import { shellArgv } from '../system/platform.js';
-import { commandToType } from '../text/advice.js';
-import { recordLine, type WatchRecord } from '../watch/record.js';
-import { Recording } from '../watch/recording.js';
-import { Sampler } from '../watch/sampler.js';
-import { type HealthReport, healthReport } from './report.js';
-import { type HealthState, nextState, stateLines } from './state.js';
-import { checkNodes, type HealthOptions, skippedChecks } from './take-health.js';
+import type { Clock } from '../async/clock.ts';
+import { type Level, levels, outcome } from '../checks/finding.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { addressOfCluster } from '../cluster/load-balancer.ts';
+import { CliError, FileError, Interrupted } from '../errors.ts';
+import { clockTime } from '../format/time-text.ts';
+import { visibleLines } from '../format/visible.ts';
+import { localHost } from '../ssh/local.ts';
+import { shellArgv } from '../system/platform.ts';
+import { commandToType } from '../text/advice.ts';
+import { recordLine, type WatchRecord } from '../watch/record.ts';
+import { Recording } from '../watch/recording.ts';
+import { Sampler } from '../watch/sampler.ts';
+import { type HealthReport, healthReport } from './report.ts';
+import { type HealthState, nextState, stateLines } from './state.ts';
+import { checkNodes, type HealthOptions, skippedChecks } from './take-health.ts';
 
 export interface MonitorOptions {
   readonly checks: HealthOptions;
@@ -140,10 +140,13 @@ export class ChangeCommand {
   #failed: Call | undefined;
   #working: Promise<void> | undefined;
 
-  constructor(
-    private readonly command: string,
-    private readonly options: ChangeCommandOptions,
-  ) {}
+  private readonly command: string;
+  private readonly options: ChangeCommandOptions;
+
+  constructor(command: string, options: ChangeCommandOptions) {
+    this.command = command;
+    this.options = options;
+  }
 
   /** Takes every check. One without a change repeats the last call if that has failed. */
   notify(state: HealthState): void {

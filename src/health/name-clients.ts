@@ -1,7 +1,7 @@
-import { logEntries } from '../checks/facts/log-entries.js';
-import { answering, type Snapshot } from '../checks/facts/snapshot.js';
-import type { CheckName, HealthFinding } from '../checks/finding.js';
-import { asUnknown } from '../errors.js';
+import { logEntries } from '../checks/facts/log-entries.ts';
+import { answering, type Snapshot } from '../checks/facts/snapshot.ts';
+import type { CheckName, HealthFinding } from '../checks/finding.ts';
+import { asUnknown } from '../errors.ts';
 import {
   type Client,
   clientText,
@@ -10,9 +10,9 @@ import {
   newConnections,
   rankClients,
   topClientsText,
-} from '../status/clients.js';
-import { lines } from '../text/advice.js';
-import { readLogEnd } from './log-end.js';
+} from '../status/clients.ts';
+import { lines } from '../text/advice.ts';
+import { readLogEnd } from './log-end.ts';
 
 type Ranking = readonly [lead: string, amountOf: (client: Client) => number | undefined];
 

@@ -1,9 +1,9 @@
-import { answering, membersOf, type NodeAnswers, ownView } from '../checks/facts/snapshot.js';
-import { checkNames, notChecked, type Outcome, outcome } from '../checks/finding.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { askRuntime } from '../diagnosis/collect-facts.js';
-import { asUnknown } from '../errors.js';
-import { findGivenUp } from './given-up.js';
+import { answering, membersOf, type NodeAnswers, ownView } from '../checks/facts/snapshot.ts';
+import { checkNames, notChecked, type Outcome, outcome } from '../checks/finding.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { askRuntime } from '../diagnosis/collect-facts.ts';
+import { asUnknown } from '../errors.ts';
+import { findGivenUp } from './given-up.ts';
 
 /**
  * Asks the node tool of each node that gave no view, and that the others do not list. The node that answered may have

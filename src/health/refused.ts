@@ -1,10 +1,10 @@
-import { listLogFiles, readRefusals } from '../checks/applications/read-refusals.js';
-import { continuesAfter, lastTime, mergeRefusals, refusalsText } from '../checks/applications/refusal.js';
-import { askEach } from '../checks/facts/node-queries.js';
-import type { HealthNote } from '../checks/finding.js';
-import type { Node } from '../cluster/cluster.js';
-import { asUnknown } from '../errors.js';
-import { commandToType, lines } from '../text/advice.js';
+import { listLogFiles, readRefusals } from '../checks/applications/read-refusals.ts';
+import { continuesAfter, lastTime, mergeRefusals, refusalsText } from '../checks/applications/refusal.ts';
+import { askEach } from '../checks/facts/node-queries.ts';
+import type { HealthNote } from '../checks/finding.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType, lines } from '../text/advice.ts';
 
 /** Notes the clients that these nodes are refusing now. No statistics show them, so a node without a log has no note. */
 export async function findRefused(nodes: readonly Node[]): Promise<readonly HealthNote[]> {

@@ -6,14 +6,14 @@ import {
   type NotChecked,
   type Thresholds,
   worstOf,
-} from '../checks/finding.js';
-import { type Paint, painter } from '../format/colours.js';
-import { counted, paragraph, shorten } from '../format/prose.js';
-import { visible, visibleLines } from '../format/visible.js';
-import { migrationAdvice } from '../text/advice.js';
-import { runLines } from './current-run.js';
-import { probeLines } from './probe/results.js';
-import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.js';
+} from '../checks/finding.ts';
+import { type Paint, painter } from '../format/colours.ts';
+import { counted, paragraph, shorten } from '../format/prose.ts';
+import { visible, visibleLines } from '../format/visible.ts';
+import { migrationAdvice } from '../text/advice.ts';
+import { runLines } from './current-run.ts';
+import { probeLines } from './probe/results.ts';
+import { type HealthReport, notCheckedNames, undetectableFeatures } from './report.ts';
 
 /** Formats the text report: a summary line, the findings with advice (worst first), and the count of passed checks. */
 export function reportText(report: HealthReport, colour: boolean, details = false): string {

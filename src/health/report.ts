@@ -1,4 +1,4 @@
-import { type AnsweringNode, noView } from '../checks/facts/snapshot.js';
+import { type AnsweringNode, noView } from '../checks/facts/snapshot.ts';
 import {
   type CheckName,
   checkNames,
@@ -9,13 +9,13 @@ import {
   namesOf,
   type Outcome,
   worstOf,
-} from '../checks/finding.js';
-import { noteNames } from '../checks/topology/policy-ties.js';
-import { hideInReport } from '../text/hide-secrets.js';
-import { unreportedFeatures } from '../versions/version-requirements.js';
-import type { RunUnderWay } from './current-run.js';
-import { tripJson } from './probe/results.js';
-import type { Trip } from './probe/round-trip.js';
+} from '../checks/finding.ts';
+import { noteNames } from '../checks/topology/policy-ties.ts';
+import { hideInReport } from '../text/hide-secrets.ts';
+import { unreportedFeatures } from '../versions/version-requirements.ts';
+import type { RunUnderWay } from './current-run.ts';
+import { tripJson } from './probe/results.ts';
+import type { Trip } from './probe/round-trip.ts';
 
 /** The result of `health`. The JSON output has the same fields in snake_case. */
 export interface HealthReport {

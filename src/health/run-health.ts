@@ -1,28 +1,28 @@
-import type { Queue } from '../api/queues.js';
-import { systemClock } from '../async/clock.js';
-import { checkNames, type Level, type Thresholds } from '../checks/finding.js';
-import { findPolicyTies, markPolicies } from '../checks/topology/policy-ties.js';
-import type { Cluster } from '../cluster/cluster.js';
+import type { Queue } from '../api/queues.ts';
+import { systemClock } from '../async/clock.ts';
+import { checkNames, type Level, type Thresholds } from '../checks/finding.ts';
+import { findPolicyTies, markPolicies } from '../checks/topology/policy-ties.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import {
   resolveThreshold,
   type ThresholdName,
   type ThresholdValues,
   thresholdNames,
-} from '../config/health-thresholds.js';
-import { targetHint } from '../config/node-settings.js';
-import type { Settings } from '../config/settings.js';
-import { ConfigError, UsageError } from '../errors.js';
-import type { StreamColours } from '../format/colours.js';
-import { folded } from '../format/prose.js';
-import type { Result } from '../format/result.js';
-import { visibleJson, visibleLines } from '../format/visible.js';
-import { hideInReport } from '../text/hide-secrets.js';
-import { nearest } from '../text/nearest.js';
-import { findRefused } from './refused.js';
-import { type HealthReport, reportJson } from './report.js';
-import { findingsText, isUnknown, nagiosLine, reportText } from './report-text.js';
-import { type HealthOptions, takeHealth } from './take-health.js';
-import { unreplicatedWatcher } from './unreplicated.js';
+} from '../config/health-thresholds.ts';
+import { targetHint } from '../config/node-settings.ts';
+import type { Settings } from '../config/settings.ts';
+import { ConfigError, UsageError } from '../errors.ts';
+import type { StreamColours } from '../format/colours.ts';
+import { folded } from '../format/prose.ts';
+import type { Result } from '../format/result.ts';
+import { visibleJson, visibleLines } from '../format/visible.ts';
+import { hideInReport } from '../text/hide-secrets.ts';
+import { nearest } from '../text/nearest.ts';
+import { findRefused } from './refused.ts';
+import { type HealthReport, reportJson } from './report.ts';
+import { findingsText, isUnknown, nagiosLine, reportText } from './report-text.ts';
+import { type HealthOptions, takeHealth } from './take-health.ts';
+import { unreplicatedWatcher } from './unreplicated.ts';
 
 /** The part of the command context that `health` uses. */
 export interface HealthContext {
@@ -77,7 +77,7 @@ export function runHealth(context: HealthContext): Result {
         unreplicated.visit(queue);
       };
       const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue });
-      const report = await (flags.probe ? (await import('./probe/probe.js')).checkAndProbe(context, check) : check());
+      const report = await (flags.probe ? (await import('./probe/probe.ts')).checkAndProbe(context, check) : check());
       const noted = unreplicated.addNote(report, options.skip);
       const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, inUse) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
@@ -121,7 +121,7 @@ function repeatedly(context: HealthContext, checks: HealthOptions, every: number
     verbatim: true,
     writesFiles: flags.record !== undefined,
     start: async (sink) => {
-      const { monitorHealth } = await import('./monitor.js');
+      const { monitorHealth } = await import('./monitor.ts');
       const worst = await monitorHealth(cluster, {
         checks,
         every,

@@ -1,12 +1,12 @@
-import { logEntries } from '../checks/facts/log-entries.js';
-import { answering, type Snapshot } from '../checks/facts/snapshot.js';
-import type { HealthFinding } from '../checks/finding.js';
-import { asUnknown } from '../errors.js';
-import { shorten } from '../format/prose.js';
-import { visible } from '../format/visible.js';
-import { lines } from '../text/advice.js';
-import { hideInLogLine } from '../text/hide-secrets.js';
-import { readLogEnd } from './log-end.js';
+import { logEntries } from '../checks/facts/log-entries.ts';
+import { answering, type Snapshot } from '../checks/facts/snapshot.ts';
+import type { HealthFinding } from '../checks/finding.ts';
+import { asUnknown } from '../errors.ts';
+import { shorten } from '../format/prose.ts';
+import { visible } from '../format/visible.ts';
+import { lines } from '../text/advice.ts';
+import { hideInLogLine } from '../text/hide-secrets.ts';
+import { readLogEnd } from './log-end.ts';
 
 /** Adds the last logged failure of each shovel. One that keeps trying reports only `starting`, without a reason. */
 export async function withShovelErrors(finding: HealthFinding, { nodes, apiOnly }: Snapshot): Promise<HealthFinding> {

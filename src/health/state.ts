@@ -1,10 +1,10 @@
-import { groupByMessage, type HealthFinding, joinNames, type Level, namesOf } from '../checks/finding.js';
-import { painter } from '../format/colours.js';
-import { clockTime, duration, localTime } from '../format/time-text.js';
-import { visible } from '../format/visible.js';
-import type { EventRecord, HealthRecord, WatchRecord } from '../watch/record.js';
-import { findingJson, type HealthReport, notCheckedJson, notCheckedNames } from './report.js';
-import { groupKey, subject, tones } from './report-text.js';
+import { groupByMessage, type HealthFinding, joinNames, type Level, namesOf } from '../checks/finding.ts';
+import { painter } from '../format/colours.ts';
+import { clockTime, duration, localTime } from '../format/time-text.ts';
+import { visible } from '../format/visible.ts';
+import type { EventRecord, HealthRecord, WatchRecord } from '../watch/record.ts';
+import { findingJson, type HealthReport, notCheckedJson, notCheckedNames } from './report.ts';
+import { groupKey, subject, tones } from './report-text.ts';
 
 /** The result of one check of `health --every`. It does not refer to earlier states, so they can be freed. */
 export interface HealthState {

@@ -1,10 +1,10 @@
-import { ProxyFailed } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { systemClock } from '../async/clock.js';
-import { checkChannelLimits } from '../checks/applications/channel-limit.js';
-import { hiddenVhosts } from '../checks/facts/missing-data.js';
-import { eachNode } from '../checks/facts/node-queries.js';
-import { membersUnlessSlow } from '../checks/facts/silent-nodes.js';
+import { ProxyFailed } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { systemClock } from '../async/clock.ts';
+import { checkChannelLimits } from '../checks/applications/channel-limit.ts';
+import { hiddenVhosts } from '../checks/facts/missing-data.ts';
+import { eachNode } from '../checks/facts/node-queries.ts';
+import { membersUnlessSlow } from '../checks/facts/silent-nodes.ts';
 import {
   answering,
   askedDirectly,
@@ -15,42 +15,42 @@ import {
   notAsked,
   rowOf,
   type Snapshot,
-} from '../checks/facts/snapshot.js';
-import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features/features.js';
-import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.js';
-import { checkInventory, withoutSymptoms } from '../checks/inventory/inventory.js';
-import { checkFederation, checkShovels } from '../checks/inventory/links.js';
-import { checkClocks } from '../checks/machine/clock.js';
-import { withDiskUse } from '../checks/machine/disk-use.js';
-import { checkMemoryLimits } from '../checks/machine/memory-limit.js';
-import { withAlarmDetails } from '../checks/nodes/alarm-details.js';
-import { checkCertificates } from '../checks/nodes/certificates.js';
-import { checkClusterIds } from '../checks/nodes/cluster-id.js';
-import { checkListeners } from '../checks/nodes/listeners.js';
-import { checkMembership } from '../checks/nodes/membership.js';
-import { checkChurn, checkResources } from '../checks/nodes/resources.js';
-import { checkVersions } from '../checks/nodes/versions.js';
-import { checkVhostsOfCluster, withVhostsFirst } from '../checks/nodes/vhosts.js';
-import { checkNamedQueues, checkQueues, flowChecks, type NamedQueues } from '../checks/queue-health/queues.js';
-import { checkMetadataStore, checkQuorumOfNodes } from '../checks/queue-health/quorum.js';
-import { checkUnroutable } from '../checks/topology/unroutable.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { addressOfCluster } from '../cluster/load-balancer.js';
-import type { GivenUp } from '../cluster/stored-runs/given-up.js';
-import { thresholdNames } from '../config/health-thresholds.js';
-import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.js';
-import { unlessLocalFailure } from '../system/local-failure.js';
-import { advisingThrough } from '../text/advice.js';
-import { accessFindings } from './access.js';
-import { factsForCauses, withCauses } from './causes.js';
-import { findRuns, runUnderWay, withRunAdvice } from './current-run.js';
-import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.js';
-import { checkConnectionLimits, checkLockOut, withMigrationAdvice } from './lock-out.js';
-import { withClients } from './name-clients.js';
-import { membersFirst, overlookedNodes, unseenCluster, withToolViews } from './other-views.js';
-import { type HealthReport, healthReport, type NodeHealth } from './report.js';
-import { withShovelErrors } from './shovel-errors.js';
-import { withToolFigures } from './without-statistics.js';
+} from '../checks/facts/snapshot.ts';
+import { checkDeprecatedFeatures, checkFeatureFlags } from '../checks/features/features.ts';
+import { type CheckName, mergeOutcomes, type Outcome, type Thresholds } from '../checks/finding.ts';
+import { checkInventory, withoutSymptoms } from '../checks/inventory/inventory.ts';
+import { checkFederation, checkShovels } from '../checks/inventory/links.ts';
+import { checkClocks } from '../checks/machine/clock.ts';
+import { withDiskUse } from '../checks/machine/disk-use.ts';
+import { checkMemoryLimits } from '../checks/machine/memory-limit.ts';
+import { withAlarmDetails } from '../checks/nodes/alarm-details.ts';
+import { checkCertificates } from '../checks/nodes/certificates.ts';
+import { checkClusterIds } from '../checks/nodes/cluster-id.ts';
+import { checkListeners } from '../checks/nodes/listeners.ts';
+import { checkMembership } from '../checks/nodes/membership.ts';
+import { checkChurn, checkResources } from '../checks/nodes/resources.ts';
+import { checkVersions } from '../checks/nodes/versions.ts';
+import { checkVhostsOfCluster, withVhostsFirst } from '../checks/nodes/vhosts.ts';
+import { checkNamedQueues, checkQueues, flowChecks, type NamedQueues } from '../checks/queue-health/queues.ts';
+import { checkMetadataStore, checkQuorumOfNodes } from '../checks/queue-health/quorum.ts';
+import { checkUnroutable } from '../checks/topology/unroutable.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { addressOfCluster } from '../cluster/load-balancer.ts';
+import type { GivenUp } from '../cluster/stored-runs/given-up.ts';
+import { thresholdNames } from '../config/health-thresholds.ts';
+import { CheckFailed, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { unlessLocalFailure } from '../system/local-failure.ts';
+import { advisingThrough } from '../text/advice.ts';
+import { accessFindings } from './access.ts';
+import { factsForCauses, withCauses } from './causes.ts';
+import { findRuns, runUnderWay, withRunAdvice } from './current-run.ts';
+import { findGivenUp, givenUpOnMachines, withGivenUp } from './given-up.ts';
+import { checkConnectionLimits, checkLockOut, withMigrationAdvice } from './lock-out.ts';
+import { withClients } from './name-clients.ts';
+import { membersFirst, overlookedNodes, unseenCluster, withToolViews } from './other-views.ts';
+import { type HealthReport, healthReport, type NodeHealth } from './report.ts';
+import { withShovelErrors } from './shovel-errors.ts';
+import { withToolFigures } from './without-statistics.ts';
 
 /** The checks of each function. A function is not called if all its checks are skipped. */
 const groups: readonly (readonly [readonly CheckName[], (snapshot: Snapshot) => Promise<Outcome>])[] = [

@@ -1,12 +1,12 @@
-import type { Queue } from '../api/queues.js';
-import { type HealthNote, isShortLived, type QueueId, queueSubjects } from '../checks/finding.js';
-import { joinQueues } from '../checks/queue-list.js';
-import { temporaryPrefix } from '../cluster/stored-runs/migration-objects.js';
-import { reasonToStay } from '../queues/quorum/convert.js';
-import { changeQueueCommand } from '../queues/rules/arguments.js';
-import { lines } from '../text/advice.js';
-import { hideInReport } from '../text/hide-secrets.js';
-import type { HealthReport } from './report.js';
+import type { Queue } from '../api/queues.ts';
+import { type HealthNote, isShortLived, type QueueId, queueSubjects } from '../checks/finding.ts';
+import { joinQueues } from '../checks/queue-list.ts';
+import { temporaryPrefix } from '../cluster/stored-runs/migration-objects.ts';
+import { reasonToStay } from '../queues/quorum/convert.ts';
+import { changeQueueCommand } from '../queues/rules/arguments.ts';
+import { lines } from '../text/advice.ts';
+import { hideInReport } from '../text/hide-secrets.ts';
+import type { HealthReport } from './report.ts';
 
 /**
  * Finds the lasting classic queues of converted virtual hosts, such as those that a later release of an application

@@ -1,9 +1,9 @@
-import type { ClusterNode } from '../api/nodes.js';
-import { statisticsOff } from '../checks/facts/missing-data.js';
-import type { NodeAnswers } from '../checks/facts/snapshot.js';
-import { withPartitions } from '../checks/facts/views.js';
-import { CliError, Interrupted } from '../errors.js';
-import { figuresByTool } from '../status/node-figures.js';
+import type { ClusterNode } from '../api/nodes.ts';
+import { statisticsOff } from '../checks/facts/missing-data.ts';
+import type { NodeAnswers } from '../checks/facts/snapshot.ts';
+import { withPartitions } from '../checks/facts/views.ts';
+import { CliError, Interrupted } from '../errors.ts';
+import { figuresByTool } from '../status/node-figures.ts';
 
 /**
  * Adds memory, disk and partitions from the node tool to the view of each node whose statistics are off, or notes why

@@ -5,20 +5,20 @@ import {
   checkCloseReason,
   inVhost,
   listConnections,
-} from '../api/connections.js';
-import { tagHint } from '../api/errors.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { listNodes } from '../api/nodes.js';
-import { hasStatisticsDisabled } from '../api/overview.js';
-import { mapNotFound } from '../api/refusals.js';
-import { listStreamClients, type StreamClient } from '../api/streams.js';
-import { getCurrentUser } from '../api/users.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { type CloserOptions, connectionCloser } from '../cluster/connection-closer.js';
-import { withPartialProgress } from '../cluster/explain-errors.js';
-import { canSeeAllObjects, ownList } from '../cluster/visibility.js';
-import { Interrupted, NotOverHttp, NotPermitted, type ReportGap } from '../errors.js';
-import { hasFeature } from '../versions/capabilities.js';
+} from '../api/connections.ts';
+import { tagHint } from '../api/errors.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listNodes } from '../api/nodes.ts';
+import { hasStatisticsDisabled } from '../api/overview.ts';
+import { mapNotFound } from '../api/refusals.ts';
+import { listStreamClients, type StreamClient } from '../api/streams.ts';
+import { getCurrentUser } from '../api/users.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { type CloserOptions, connectionCloser } from '../cluster/connection-closer.ts';
+import { withPartialProgress } from '../cluster/explain-errors.ts';
+import { canSeeAllObjects, ownList } from '../cluster/visibility.ts';
+import { Interrupted, NotOverHttp, NotPermitted, type ReportGap } from '../errors.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 interface PluginListContext {
   readonly cluster: Cluster;

@@ -1,13 +1,13 @@
-import { type Connection, inVhost, listClientConnections } from '../api/connections.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { getFullOverview } from '../api/overview.js';
-import { rateOf } from '../api/shapes.js';
-import type { Items } from '../async/items.js';
-import { asUnknown } from '../errors.js';
-import type { Term } from '../format/erlang/term.js';
-import { counted } from '../format/prose.js';
-import type { Row, Rows } from '../format/result.js';
-import { visible } from '../format/visible.js';
+import { type Connection, inVhost, listClientConnections } from '../api/connections.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getFullOverview } from '../api/overview.ts';
+import { rateOf } from '../api/shapes.ts';
+import type { Items } from '../async/items.ts';
+import { asUnknown } from '../errors.ts';
+import type { Term } from '../format/erlang/term.ts';
+import { counted } from '../format/prose.ts';
+import type { Row, Rows } from '../format/result.ts';
+import { visible } from '../format/visible.ts';
 import {
   byteRate,
   type Client,
@@ -17,9 +17,9 @@ import {
   listClients,
   newConnections,
   topClientsText,
-} from '../status/clients.js';
-import { commandToType } from '../text/advice.js';
-import { amountTerm } from './columns/rates.js';
+} from '../status/clients.ts';
+import { commandToType } from '../text/advice.ts';
+import { amountTerm } from './columns/rates.ts';
 
 type Note = (line: string) => void;
 

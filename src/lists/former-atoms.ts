@@ -1,6 +1,6 @@
-import type { Context } from '../cli/declaration/context.js';
-import { Atom, type Term } from '../format/erlang/term.js';
-import { hasFeature } from '../versions/capabilities.js';
+import type { Context } from '../cli/declaration/context.ts';
+import { Atom, type Term } from '../format/erlang/term.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 /**
  * Returns the term that the node has for a user's tag or a global parameter's name: an atom, or a string from 4.4 on.

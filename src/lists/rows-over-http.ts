@@ -1,12 +1,12 @@
-import { collectItems, type Items, mapBatches } from '../async/items.js';
-import type { Context } from '../cli/declaration/context.js';
-import type { Settings } from '../config/settings.js';
-import { PartlyOverHttp, UsageError } from '../errors.js';
-import { Atom, type Properties } from '../format/erlang/term.js';
-import { type Result, type Rows, value } from '../format/result.js';
-import { nearest } from '../text/nearest.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { HttpColumn, HttpColumns } from './columns/http-column.js';
+import { collectItems, type Items, mapBatches } from '../async/items.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import type { Settings } from '../config/settings.ts';
+import { PartlyOverHttp, UsageError } from '../errors.ts';
+import { Atom, type Properties } from '../format/erlang/term.ts';
+import { type Result, type Rows, value } from '../format/result.ts';
+import { nearest } from '../text/nearest.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { HttpColumn, HttpColumns } from './columns/http-column.ts';
 
 type HttpListContext = Pick<Context<unknown, unknown>, 'settings' | 'note' | 'outputFormat' | 'flags' | 'version'>;
 

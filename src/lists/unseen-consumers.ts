@@ -1,14 +1,14 @@
 // The statistics show a consumer only some seconds after it has subscribed. A queue knows it at once.
 
-import type { Queue } from '../api/queues.js';
-import { collectItems, type Items } from '../async/items.js';
-import type { Context } from '../cli/declaration/context.js';
-import { invokedTool } from '../cli/process/program.js';
-import { hasOnlyOneUrl } from '../cli/running/http-alone.js';
-import type { Settings } from '../config/settings.js';
-import { asUnknown, TimedOut, Unavailable } from '../errors.js';
-import type { ToolNode } from '../queues/ask-queues.js';
-import { askConsumerCounts } from '../queues/consumer-counts.js';
+import type { Queue } from '../api/queues.ts';
+import { collectItems, type Items } from '../async/items.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { invokedTool } from '../cli/process/program.ts';
+import { hasOnlyOneUrl } from '../cli/running/http-alone.ts';
+import type { Settings } from '../config/settings.ts';
+import { asUnknown, TimedOut, Unavailable } from '../errors.ts';
+import type { ToolNode } from '../queues/ask-queues.ts';
+import { askConsumerCounts } from '../queues/consumer-counts.ts';
 
 type AskingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'note' | 'reportGap'>;
 

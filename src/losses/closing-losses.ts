@@ -1,14 +1,14 @@
 // An auto-delete queue ends with its last consumer, so closing connections can delete a backlog.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { queueConsumerItems } from '../api/connections.js';
-import { listQueues } from '../api/queues.js';
-import { collectItems } from '../async/items.js';
-import type { Context } from '../cli/declaration/context.js';
-import { evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
-import { counted } from '../format/prose.js';
-import { type Loss, queueObject } from '../queues/loss.js';
-import { commandToType } from '../text/advice.js';
+import { queueConsumerItems } from '../api/connections.ts';
+import { listQueues } from '../api/queues.ts';
+import { collectItems } from '../async/items.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import { counted } from '../format/prose.ts';
+import { type Loss, queueObject } from '../queues/loss.ts';
+import { commandToType } from '../text/advice.ts';
 
 /** The connection of a consumer. Only a node knows its pid. */
 type Client = Readonly<Partial<Record<'vhost' | 'name' | 'user' | 'node' | 'pid', string | undefined>>>;

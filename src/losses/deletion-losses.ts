@@ -1,11 +1,11 @@
-import { unlessNotFound } from '../api/refusals.js';
-import { countQueues } from '../changes/matching-queues.js';
-import type { Context } from '../cli/declaration/context.js';
-import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.js';
-import { counted } from '../format/prose.js';
-import { type Loss, queueObject } from '../queues/loss.js';
-import { type CountedQueue, countQuestion, messagesText } from '../queues/message-counts.js';
-import { copyLeftBehind } from '../queues/missing-replicas.js';
+import { unlessNotFound } from '../api/refusals.ts';
+import { countQueues } from '../changes/matching-queues.ts';
+import type { Context } from '../cli/declaration/context.ts';
+import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import { counted } from '../format/prose.ts';
+import { type Loss, queueObject } from '../queues/loss.ts';
+import { type CountedQueue, countQuestion, messagesText } from '../queues/message-counts.ts';
+import { copyLeftBehind } from '../queues/missing-replicas.ts';
 
 type DeletionContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool'>;
 

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import { getOverview } from '../api/overview.js';
-import { listUserPermissions, listUserTopicPermissions } from '../api/permissions.js';
-import { unlessNotFound } from '../api/refusals.js';
-import type { Loss } from '../queues/loss.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { type ClosingContext, closingLosses } from './closing-losses.js';
+import { getOverview } from '../api/overview.ts';
+import { listUserPermissions, listUserTopicPermissions } from '../api/permissions.ts';
+import { unlessNotFound } from '../api/refusals.ts';
+import type { Loss } from '../queues/loss.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { type ClosingContext, closingLosses } from './closing-losses.ts';
 
 interface PermissionChange {
   readonly username: string;

@@ -1,9 +1,9 @@
-import type { Context } from '../cli/declaration/context.js';
-import { ToolCannotConnect } from '../cluster/tool-connection.js';
-import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { type Loss, queueObject } from '../queues/loss.js';
-import { backlogAdvice, findBacklogs } from '../queues/stop-losses.js';
+import type { Context } from '../cli/declaration/context.ts';
+import { ToolCannotConnect } from '../cluster/tool-connection.ts';
+import { CheckFailed, CliError, Interrupted, NotPermitted, TimedOut } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { type Loss, queueObject } from '../queues/loss.ts';
+import { backlogAdvice, findBacklogs } from '../queues/stop-losses.ts';
 
 /** The `sideEffects` of the node tools' commands that stop or drain a node. */
 export async function stopSideEffects(

@@ -1,9 +1,9 @@
-import { Defect, UsageError } from '../errors.js';
-import { listAnswers } from './answers/lists.js';
-import { nodeAnswers } from './answers/nodes.js';
-import { operationAnswers, runReport } from './answers/operations.js';
-import { queueAnswers } from './answers/queues.js';
-import { reportAnswers } from './answers/reports.js';
+import { Defect, UsageError } from '../errors.ts';
+import { listAnswers } from './answers/lists.ts';
+import { nodeAnswers } from './answers/nodes.ts';
+import { operationAnswers, runReport } from './answers/operations.ts';
+import { queueAnswers } from './answers/queues.ts';
+import { reportAnswers } from './answers/reports.ts';
 import {
   type Answer,
   type Answers,
@@ -16,8 +16,8 @@ import {
   table,
   text,
   type Variants,
-} from './shapes/shape.js';
-import type { DataObject } from './shapes/terms.js';
+} from './shapes/shape.ts';
+import type { DataObject } from './shapes/terms.ts';
 
 /** What a command declares about its output. `id` is oclif's: `plugins:list`. */
 interface AnsweringCommand {

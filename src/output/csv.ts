@@ -1,7 +1,7 @@
-import { printJson } from '../api/json.js';
-import { withoutFormulas } from '../format/formulas.js';
-import { visible } from '../format/visible.js';
-import { type Data, isList, isObject } from './shapes/terms.js';
+import { printJson } from '../api/json.ts';
+import { withoutFormulas } from '../format/formulas.ts';
+import { visible } from '../format/visible.ts';
+import { type Data, isList, isObject } from './shapes/terms.ts';
 
 /** Prints rows as CSV (RFC 4180) in which a spreadsheet finds no formula. No rows print nothing. */
 export function csvTable(items: readonly Data[], tableHeaders: boolean): string {

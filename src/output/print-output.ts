@@ -1,16 +1,16 @@
-import { printJson } from '../api/json.js';
-import { CliError, Interrupted } from '../errors.js';
-import type { Term } from '../format/erlang/term.js';
-import { errorFields, errorText, exitCodeOf } from '../format/error-text.js';
-import { mapConcurrently } from '../format/per-node.js';
-import type { PassThroughResult, PerNode, Result, Sink } from '../format/result.js';
-import { visibleJson, visibleLines } from '../format/visible.js';
-import { hideInReport } from '../text/hide-secrets.js';
-import { type Reader, readResult } from './read-result.js';
-import { type Answer, convert, type Reading, type Shape } from './shapes/shape.js';
-import { type Data, type DataObject, isList, isObject, toData } from './shapes/terms.js';
-import { ToolFailed } from './tool-output.js';
-import { indented, isTable, jsonLine, type OutputFormat, openWriter } from './writers.js';
+import { printJson } from '../api/json.ts';
+import { CliError, Interrupted } from '../errors.ts';
+import type { Term } from '../format/erlang/term.ts';
+import { errorFields, errorText, exitCodeOf } from '../format/error-text.ts';
+import { mapConcurrently } from '../format/per-node.ts';
+import type { PassThroughResult, PerNode, Result, Sink } from '../format/result.ts';
+import { visibleJson, visibleLines } from '../format/visible.ts';
+import { hideInReport } from '../text/hide-secrets.ts';
+import { type Reader, readResult } from './read-result.ts';
+import { type Answer, convert, type Reading, type Shape } from './shapes/shape.ts';
+import { type Data, type DataObject, isList, isObject, toData } from './shapes/terms.ts';
+import { ToolFailed } from './tool-output.ts';
+import { indented, isTable, jsonLine, type OutputFormat, openWriter } from './writers.ts';
 
 export interface OutputRequest {
   readonly format: OutputFormat;

@@ -1,11 +1,11 @@
 import { text as readText } from 'node:stream/consumers';
-import { Defect } from '../errors.js';
-import type { Properties, Term } from '../format/erlang/term.js';
-import type { PassThroughResult, Result, Row, Rows } from '../format/result.js';
-import { runReport } from './answers/operations.js';
-import { type Answer, convert, type Reading, without } from './shapes/shape.js';
-import { type Data, entriesOf, fieldsOf, isList } from './shapes/terms.js';
-import { collectToolOutput, parseOutput, pidNamer, toolFailure, tryParse, unreadable } from './tool-output.js';
+import { Defect } from '../errors.ts';
+import type { Properties, Term } from '../format/erlang/term.ts';
+import type { PassThroughResult, Result, Row, Rows } from '../format/result.ts';
+import { runReport } from './answers/operations.ts';
+import { type Answer, convert, type Reading, without } from './shapes/shape.ts';
+import { type Data, entriesOf, fieldsOf, isList } from './shapes/terms.ts';
+import { collectToolOutput, parseOutput, pidNamer, toolFailure, tryParse, unreadable } from './tool-output.ts';
 
 export interface Reader {
   readonly answer: Answer;

@@ -1,11 +1,11 @@
-import { parseJson, printJson } from '../api/json.js';
-import { CheckFailed, DataError } from '../errors.js';
-import { parseErlang } from '../format/erlang/parse.js';
-import type { Term } from '../format/erlang/term.js';
-import { pipeFilter } from '../format/outlet.js';
-import type { PassThroughResult } from '../format/result.js';
-import type { Answer } from './shapes/shape.js';
-import { fieldsOf, toData } from './shapes/terms.js';
+import { parseJson, printJson } from '../api/json.ts';
+import { CheckFailed, DataError } from '../errors.ts';
+import { parseErlang } from '../format/erlang/parse.ts';
+import type { Term } from '../format/erlang/term.ts';
+import { pipeFilter } from '../format/outlet.ts';
+import type { PassThroughResult } from '../format/result.ts';
+import type { Answer } from './shapes/shape.ts';
+import { fieldsOf, toData } from './shapes/terms.ts';
 
 /** A node tool ran, but gave no usable answer. Asking another node would repeat the command. */
 export class ToolFailed extends CheckFailed {}

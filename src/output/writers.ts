@@ -1,8 +1,8 @@
-import { printJson } from '../api/json.js';
-import { displayWidth } from '../format/prose.js';
-import { visible, visibleJson } from '../format/visible.js';
-import { csvTable, reportRows } from './csv.js';
-import { type Data, isList, isObject } from './shapes/terms.js';
+import { printJson } from '../api/json.ts';
+import { displayWidth } from '../format/prose.ts';
+import { visible, visibleJson } from '../format/visible.ts';
+import { csvTable, reportRows } from './csv.ts';
+import { type Data, isList, isObject } from './shapes/terms.ts';
 
 export type OutputFormat = 'json' | 'ndjson' | 'yaml' | 'markdown' | 'wide' | 'csv';
 

@@ -1,6 +1,6 @@
-import type { Queue } from '../api/queues.js';
-import type { Node } from '../cluster/cluster.js';
-import { CheckFailed } from '../errors.js';
+import type { Queue } from '../api/queues.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { CheckFailed } from '../errors.ts';
 
 export type ToolNode = Pick<Node, 'name' | 'tool'>;
 

@@ -1,18 +1,18 @@
-import { mapNotFound, noSuchVhost } from '../api/refusals.js';
-import { stopwatch } from '../async/clock.js';
-import { poll } from '../async/poll.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { isTemporary } from '../cluster/retry.js';
-import { CheckFailed, CliError, DataError, TimedOut } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { visible } from '../format/visible.js';
-import { commandToType } from '../text/advice.js';
-import { andMore } from '../text/first-few.js';
-import type { ToolNode } from './ask-queues.js';
-import { consumerLagMs, countQueueConsumers } from './consumer-counts.js';
-import { type CountedQueue, countMessages, quorumCountLagMs } from './message-counts.js';
-import { type Emptiness, proveEmpty } from './prove-empty.js';
-import { isServing } from './shards.js';
+import { mapNotFound, noSuchVhost } from '../api/refusals.ts';
+import { stopwatch } from '../async/clock.ts';
+import { poll } from '../async/poll.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { isTemporary } from '../cluster/retry.ts';
+import { CheckFailed, CliError, DataError, TimedOut } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { visible } from '../format/visible.ts';
+import { commandToType } from '../text/advice.ts';
+import { andMore } from '../text/first-few.ts';
+import type { ToolNode } from './ask-queues.ts';
+import { consumerLagMs, countQueueConsumers } from './consumer-counts.ts';
+import { type CountedQueue, countMessages, quorumCountLagMs } from './message-counts.ts';
+import { type Emptiness, proveEmpty } from './prove-empty.ts';
+import { isServing } from './shards.ts';
 
 export interface QueueWait {
   readonly vhost: string;
@@ -85,10 +85,12 @@ class QueueObserver {
   /** Every queue seen so far. One that is no longer listed has the time since then. */
   readonly #known = new Map<string, (() => number) | undefined>();
 
-  constructor(
-    private readonly cluster: Cluster,
-    private readonly wait: QueueWait,
-  ) {
+  private readonly cluster: Cluster;
+  private readonly wait: QueueWait;
+
+  constructor(cluster: Cluster, wait: QueueWait) {
+    this.cluster = cluster;
+    this.wait = wait;
     if (wait.apiOnly) this.#hasTool = false;
   }
 

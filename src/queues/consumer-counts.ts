@@ -1,10 +1,10 @@
-import { type ManagementApi, path } from '../api/management-api.js';
-import { getEffectiveConfiguration } from '../api/nodes.js';
-import type { Queue } from '../api/queues.js';
-import { asRecord } from '../api/shapes.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { asUnknown, CheckFailed, NotFound } from '../errors.js';
-import { askQueues, type ToolNode } from './ask-queues.js';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import { getEffectiveConfiguration } from '../api/nodes.ts';
+import type { Queue } from '../api/queues.ts';
+import { asRecord } from '../api/shapes.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { asUnknown, CheckFailed, NotFound } from '../errors.ts';
+import { askQueues, type ToolNode } from './ask-queues.ts';
 
 type Named = { readonly vhost: string; readonly name: string };
 

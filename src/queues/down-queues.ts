@@ -1,11 +1,11 @@
-import { type ManagementApi, path } from '../api/management-api.js';
-import type { ClusterNode } from '../api/nodes.js';
-import { cheapestQuery, definitionColumns, listDownQueues, listQueueRecords, type Queue } from '../api/queues.js';
-import { expectList } from '../api/shapes.js';
-import { existingQueues, hasQueueTotals } from '../api/unlisted-queues.js';
-import type { Items } from '../async/items.js';
-import { healthAdvice } from '../cluster/sick-errors.js';
-import { asUnknown, TimedOut, Unavailable } from '../errors.js';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import type { ClusterNode } from '../api/nodes.ts';
+import { cheapestQuery, definitionColumns, listDownQueues, listQueueRecords, type Queue } from '../api/queues.ts';
+import { expectList } from '../api/shapes.ts';
+import { existingQueues, hasQueueTotals } from '../api/unlisted-queues.ts';
+import type { Items } from '../async/items.ts';
+import { healthAdvice } from '../cluster/sick-errors.ts';
+import { asUnknown, TimedOut, Unavailable } from '../errors.ts';
 
 interface Listing {
   readonly vhost: string;

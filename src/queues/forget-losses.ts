@@ -1,5 +1,5 @@
-import { CheckFailed } from '../errors.js';
-import type { ToolNode } from './ask-queues.js';
+import { CheckFailed } from '../errors.ts';
+import type { ToolNode } from './ask-queues.ts';
 
 /** A queue or stream that does not survive without a member. */
 export interface QueueLoss {

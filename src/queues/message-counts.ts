@@ -1,9 +1,9 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listEveryQueue, listQueues, type Queue } from '../api/queues.js';
-import { asUnknown } from '../errors.js';
-import { counted } from '../format/prose.js';
-import { askQueues, type ToolNode } from './ask-queues.js';
-import { isServing } from './shards.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listEveryQueue, listQueues, type Queue } from '../api/queues.ts';
+import { asUnknown } from '../errors.ts';
+import { counted } from '../format/prose.ts';
+import { askQueues, type ToolNode } from './ask-queues.ts';
+import { isServing } from './shards.ts';
 
 export interface CountRequest {
   /** The default is every virtual host that the user can see. */

@@ -6,12 +6,12 @@ import {
   policyBody,
   putPolicy,
   type WholePolicy,
-} from '../api/policies.js';
-import type { Cluster, NodeVersion } from '../cluster/cluster.js';
-import { CheckFailed, DataError } from '../errors.js';
-import { commandToType, migrationAdvice } from '../text/advice.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { policyKeys } from '../versions/refusals/accepted-keys.js';
+} from '../api/policies.ts';
+import type { Cluster, NodeVersion } from '../cluster/cluster.ts';
+import { CheckFailed, DataError } from '../errors.ts';
+import { commandToType, migrationAdvice } from '../text/advice.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { policyKeys } from '../versions/refusals/accepted-keys.ts';
 
 export interface MirroringContext {
   readonly cluster: Pick<Cluster, 'api'>;

@@ -1,11 +1,11 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listDownQueues, listQueueRecords, listQueues, type Queue } from '../api/queues.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { readMemberView } from '../cluster/member-states.js';
-import { asUnknown } from '../errors.js';
-import { commandToType } from '../text/advice.js';
-import { type Loss, queueObject } from './loss.js';
-import { lacksReplicas } from './queue-replicas.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listDownQueues, listQueueRecords, listQueues, type Queue } from '../api/queues.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { readMemberView } from '../cluster/member-states.ts';
+import { asUnknown } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
+import { type Loss, queueObject } from './loss.ts';
+import { lacksReplicas } from './queue-replicas.ts';
 
 // A node that is away misses a deletion. Its replica keeps the name and the longer log, so it can win the election of a
 // new queue. The files of a classic queue return if the whole virtual host is deleted and added again.

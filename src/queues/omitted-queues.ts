@@ -1,7 +1,7 @@
-import type { Queue } from '../api/queues.js';
-import { hasQueueTotals } from '../api/unlisted-queues.js';
-import type { Node } from '../cluster/cluster.js';
-import { CheckFailed } from '../errors.js';
+import type { Queue } from '../api/queues.ts';
+import { hasQueueTotals } from '../api/unlisted-queues.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { CheckFailed } from '../errors.ts';
 
 /**
  * Adds the queues that HTTP omits (see `hasQueueTotals`), with their type and node from the node tool.

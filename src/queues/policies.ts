@@ -1,11 +1,11 @@
-import { printJson } from '../api/json.js';
-import type { Policy } from '../api/policies.js';
-import { NotOverHttp } from '../errors.js';
-import { printErlang } from '../format/erlang/print.js';
-import { type Properties, type Term, Tuple } from '../format/erlang/term.js';
-import type { Rows } from '../format/result.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { policyKeys } from '../versions/refusals/accepted-keys.js';
+import { printJson } from '../api/json.ts';
+import type { Policy } from '../api/policies.ts';
+import { NotOverHttp } from '../errors.ts';
+import { printErlang } from '../format/erlang/print.ts';
+import { type Properties, type Term, Tuple } from '../format/erlang/term.ts';
+import type { Rows } from '../format/result.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { policyKeys } from '../versions/refusals/accepted-keys.ts';
 
 /** Converts policies to rows for the list commands, by default with definitions as JSON text. */
 export const policyRows = (

@@ -1,12 +1,12 @@
 // Whether a queue is empty. docs/migration-design.md explains what each question to the broker proves.
 
-import type { ManagementApi } from '../api/management-api.js';
-import { getMessages } from '../api/messages.js';
-import type { Queue } from '../api/queues.js';
-import { mapSideBySide } from '../async/side-by-side.js';
-import { counted } from '../format/prose.js';
-import { isServing } from './shards.js';
-import { refusesFetch } from './single-consumer.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getMessages } from '../api/messages.ts';
+import type { Queue } from '../api/queues.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
+import { counted } from '../format/prose.ts';
+import { isServing } from './shards.ts';
+import { refusesFetch } from './single-consumer.ts';
 
 /** `reason` continues a sentence that begins with the queue, as in `has 3 messages`. */
 export type Emptiness =

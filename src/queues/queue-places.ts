@@ -1,6 +1,6 @@
-import { type ManagementApi, path } from '../api/management-api.js';
-import type { Queue } from '../api/queues.js';
-import { expectList } from '../api/shapes.js';
+import { type ManagementApi, path } from '../api/management-api.ts';
+import type { Queue } from '../api/queues.ts';
+import { expectList } from '../api/shapes.ts';
 
 /** The virtual host of each visible queue, or of each with this name. It serves hints, so it throws TimedOut after 3 s. */
 export async function vhostsOfQueues(api: ManagementApi, name?: string): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
-import type { ManagementApi } from '../api/management-api.js';
-import { listPolicies } from '../api/policies.js';
-import { listQueues, type Queue } from '../api/queues.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listPolicies } from '../api/policies.ts';
+import { listQueues, type Queue } from '../api/queues.ts';
 
 /**
  * Lists the queues of all virtual hosts with `effective_policy_definition`. With the statistics off, the server only

@@ -1,7 +1,7 @@
-import { listQueueRecords, listQueues, type Queue } from '../api/queues.js';
-import type { Node } from '../cluster/cluster.js';
-import { CheckFailed } from '../errors.js';
-import { askQueues, type ToolNode } from './ask-queues.js';
+import { listQueueRecords, listQueues, type Queue } from '../api/queues.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { CheckFailed } from '../errors.ts';
+import { askQueues, type ToolNode } from './ask-queues.ts';
 
 /**
  * Replaces `members` and `online` of the selected quorum queues and streams with what the node tool finds now. Over

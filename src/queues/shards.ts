@@ -1,9 +1,9 @@
-import type { Consumer } from '../api/connections.js';
-import type { ManagementApi } from '../api/management-api.js';
-import type { Queue } from '../api/queues.js';
-import { prefetchOrEmpty } from '../api/refusals.js';
-import { type Binding, exchangeItems, sameArguments } from '../api/topology.js';
-import { collectItems, type Items } from '../async/items.js';
+import type { Consumer } from '../api/connections.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { Queue } from '../api/queues.ts';
+import { prefetchOrEmpty } from '../api/refusals.ts';
+import { type Binding, exchangeItems, sameArguments } from '../api/topology.ts';
+import { collectItems, type Items } from '../async/items.ts';
 
 // A sharded queue is a consistent-hash exchange NAME and the queues NAME.shard-1, NAME.shard-2 … The names are the only
 // record, so it survives an export of definitions, and every user who may list queues can see it.

@@ -1,4 +1,4 @@
-import type { Queue } from '../api/queues.js';
+import type { Queue } from '../api/queues.ts';
 
 type Declared = Pick<Queue, 'type' | 'arguments'>;
 

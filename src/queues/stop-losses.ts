@@ -1,13 +1,13 @@
 // The messages that end with a node. Only classic queues have such messages.
 
-import { listQueues, type Queue } from '../api/queues.js';
-import { asRecord } from '../api/shapes.js';
-import { type Clock, systemClock } from '../async/clock.js';
-import type { Node } from '../cluster/cluster.js';
-import { hasNotConnected, requireConnection } from '../cluster/tool-connection.js';
-import { hiddenVhosts } from '../cluster/visibility.js';
-import { asUnknown, CheckFailed, CliError, Interrupted } from '../errors.js';
-import { commandToType } from '../text/advice.js';
+import { listQueues, type Queue } from '../api/queues.ts';
+import { asRecord } from '../api/shapes.ts';
+import { type Clock, systemClock } from '../async/clock.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { hasNotConnected, requireConnection } from '../cluster/tool-connection.ts';
+import { hiddenVhosts } from '../cluster/visibility.ts';
+import { asUnknown, CheckFailed, CliError, Interrupted } from '../errors.ts';
+import { commandToType } from '../text/advice.ts';
 
 /**
  * What happens to the node. `drain` only disconnects its clients. `leave` does the same, and omits the queues that are

@@ -1,10 +1,10 @@
 // A queue withholds the messages that are neither ready nor unacknowledged: no consumer, fetch or shovel gets them.
 // They are the remainder of its total, so a state that a later RabbitMQ adds is counted too.
 
-import type { ManagementApi } from '../api/management-api.js';
-import { listQueues, type Queue } from '../api/queues.js';
-import { counted } from '../format/prose.js';
-import { duration } from '../format/time-text.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import { listQueues, type Queue } from '../api/queues.ts';
+import { counted } from '../format/prose.ts';
+import { duration } from '../format/time-text.ts';
 
 export interface Withheld {
   readonly name: string;

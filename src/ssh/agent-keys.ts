@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import { onAbort } from '../async/on-abort.js';
+import { onAbort } from '../async/on-abort.ts';
 
 /** A public key that an agent holds. */
 export interface AgentKey {

@@ -1,8 +1,8 @@
 import { type Readable, Transform, type TransformCallback } from 'node:stream';
-import { Unavailable } from '../errors.js';
-import { hideSecrets } from '../text/hide-secrets.js';
-import { MarkedOutput, markedArgv, newMark, type ProcessIds } from './marks.js';
-import { isWindowsRefusal, windowsBrokerHint } from './windows.js';
+import { Unavailable } from '../errors.ts';
+import { hideSecrets } from '../text/hide-secrets.ts';
+import { MarkedOutput, markedArgv, newMark, type ProcessIds } from './marks.ts';
+import { isWindowsRefusal, windowsBrokerHint } from './windows.ts';
 
 /** stdout and stderr of one command, without what a login shell, its files, PAM or a container engine print around them. */
 export class CommandOutputFilter {

@@ -1,7 +1,7 @@
-import { CliError, ConfigError, type ErrorFacts, Interrupted, NotPermitted, Unavailable } from '../errors.js';
-import { localFailure } from '../system/local-failure.js';
-import { commandHere } from '../text/advice.js';
-import type { ResolvedHost } from './ssh-config.js';
+import { CliError, ConfigError, type ErrorFacts, Interrupted, NotPermitted, Unavailable } from '../errors.ts';
+import { localFailure } from '../system/local-failure.ts';
+import { commandHere } from '../text/advice.ts';
+import type { ResolvedHost } from './ssh-config.ts';
 
 /** The server and ssh2 share no algorithm. The system's ssh supports more and may succeed. */
 export class NoCommonAlgorithm extends Unavailable {}
@@ -178,12 +178,12 @@ export const specifyKeyHint =
 
 /** The server refused to open a channel. */
 export class ChannelRefused extends Error {
-  constructor(
-    message: string,
-    /** RFC 4254: 1 forbidden, 2 connect failed, 3 unknown type, 4 no resources. */
-    readonly reason: number,
-  ) {
+  /** RFC 4254: 1 forbidden, 2 connect failed, 3 unknown type, 4 no resources. */
+  readonly reason: number;
+
+  constructor(message: string, reason: number) {
     super(message);
+    this.reason = reason;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
-import { Interrupted, Unavailable } from '../errors.js';
-import { visibleLines } from '../format/visible.js';
+import { Interrupted, Unavailable } from '../errors.ts';
+import { visibleLines } from '../format/visible.ts';
 import {
   ChannelRefused,
   closedAtLogin,
@@ -10,17 +10,17 @@ import {
   explainConnectError,
   loginAborted,
   loginTimedOut,
-} from './connect-failures.js';
-import type { SshSettings } from './host.js';
-import { hostKeyCheck } from './host-key.js';
-import type { Identity } from './identities.js';
-import { PausableDeadline, untilAborted } from './limits.js';
-import { type InteractiveRunner, Login, toAuthMethod } from './login.js';
-import { SingleKeyAgent } from './one-key.js';
-import { JoinedStream, type Route, withProxyFailure } from './route.js';
-import { channelExit, type Session } from './session.js';
-import type { ResolvedHost } from './ssh-config.js';
-import { localStream, type TerminalSize } from './terminal.js';
+} from './connect-failures.ts';
+import type { SshSettings } from './host.ts';
+import { hostKeyCheck } from './host-key.ts';
+import type { Identity } from './identities.ts';
+import { PausableDeadline, untilAborted } from './limits.ts';
+import { type InteractiveRunner, Login, toAuthMethod } from './login.ts';
+import { SingleKeyAgent } from './one-key.ts';
+import { JoinedStream, type Route, withProxyFailure } from './route.ts';
+import { channelExit, type Session } from './session.ts';
+import type { ResolvedHost } from './ssh-config.ts';
+import { localStream, type TerminalSize } from './terminal.ts';
 
 const { Client } = ssh2;
 

@@ -1,4 +1,4 @@
-import type { Host } from './host.js';
+import type { Host } from './host.ts';
 
 /** The container that an `exec` prefix enters. */
 export interface Container {

@@ -1,8 +1,8 @@
 import type { Readable, Writable } from 'node:stream';
-import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
-import type { ExecOptions, Output } from './host.js';
-import type { KillSignal } from './kill.js';
-import type { CommandLimits } from './limits.js';
+import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.ts';
+import type { ExecOptions, Output } from './host.ts';
+import type { KillSignal } from './kill.ts';
+import type { CommandLimits } from './limits.ts';
 
 /** A program that was started, wherever it runs. */
 export interface StartedProcess {

@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { appendFile, chmod, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { type CliError, ConfigError, NotPermitted, WrongHostKey } from '../errors.js';
-import { makePrivateDirectory } from '../system/make-folder.js';
-import { isWindows } from '../system/platform.js';
-import { commandHere } from '../text/advice.js';
+import { type CliError, ConfigError, NotPermitted, WrongHostKey } from '../errors.ts';
+import { makePrivateDirectory } from '../system/make-folder.ts';
+import { isWindows } from '../system/platform.ts';
+import { commandHere } from '../text/advice.ts';
 import {
   entriesFor,
   type HostKeyTrust,
@@ -14,8 +14,8 @@ import {
   knownName,
   lookUpHostKey,
   readKnownHosts,
-} from './known-hosts.js';
-import type { ResolvedHost } from './ssh-config.js';
+} from './known-hosts.ts';
+import type { ResolvedHost } from './ssh-config.ts';
 
 export interface HostKeyCheck {
   /** Host key algorithms to offer, those in known_hosts first. Otherwise a host known by its RSA key would appear changed. */

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import type { Container } from './container.js';
+import type { Container } from './container.ts';
 
 export interface ExecOptions {
   /** Written to the program's stdin, which is then closed. Default: empty. Pass secrets here, never in argv. */

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { throwIfLocal } from '../system/local-failure.js';
-import { decodeAsciiFormat } from '../text/text-lines.js';
-import { type AgentKey, listAgentKeys, StringReader } from './agent-keys.js';
-import type { ResolvedHost } from './ssh-config.js';
+import { throwIfLocal } from '../system/local-failure.ts';
+import { decodeAsciiFormat } from '../text/text-lines.ts';
+import { type AgentKey, listAgentKeys, StringReader } from './agent-keys.ts';
+import type { ResolvedHost } from './ssh-config.ts';
 
 /** A login key, from the agent or a file. */
 export interface Identity {

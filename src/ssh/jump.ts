@@ -1,9 +1,9 @@
-import { ChannelRefused, connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
-import { type Connection, logIn } from './connection.js';
-import type { SshSettings } from './host.js';
-import { PausableDeadline, untilAborted } from './limits.js';
-import { jumpHostOf, openProxyCommand, openTcp, type Route } from './route.js';
-import type { ResolvedHost } from './ssh-config.js';
+import { ChannelRefused, connectTimedOut, explainConnectError, loginAborted } from './connect-failures.ts';
+import { type Connection, logIn } from './connection.ts';
+import type { SshSettings } from './host.ts';
+import { PausableDeadline, untilAborted } from './limits.ts';
+import { jumpHostOf, openProxyCommand, openTcp, type Route } from './route.ts';
+import type { ResolvedHost } from './ssh-config.ts';
 
 /**
  * Connects and logs in through any jump hosts, verifying each like any other host.

@@ -1,5 +1,5 @@
-import type { ProcessIds } from './marks.js';
-import { script } from './script.js';
+import type { ProcessIds } from './marks.ts';
+import { script } from './script.ts';
 
 const killScript = script('ssh/scripts/kill.sh');
 

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { ConfigError } from '../errors.js';
-import { throwIfLocal } from '../system/local-failure.js';
-import { decodeAsciiFormat } from '../text/text-lines.js';
+import { ConfigError } from '../errors.ts';
+import { throwIfLocal } from '../system/local-failure.ts';
+import { decodeAsciiFormat } from '../text/text-lines.ts';
 
 /** One usable line of a known_hosts file. */
 export interface KnownHost {

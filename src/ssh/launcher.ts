@@ -1,6 +1,6 @@
-import { CheckFailed, CliError, Unavailable } from '../errors.js';
-import type { Host, Output } from './host.js';
-import { runAsOwner, runAsRoot } from './sudo.js';
+import { CheckFailed, CliError, Unavailable } from '../errors.ts';
+import type { Host, Output } from './host.ts';
+import { runAsOwner, runAsRoot } from './sudo.ts';
 
 /** The state of a job. `absent`: never started, or cleared. */
 export interface JobState {

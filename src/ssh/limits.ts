@@ -1,7 +1,7 @@
-import { onAbort } from '../async/on-abort.js';
-import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.js';
-import { commandHere } from '../text/advice.js';
-import type { ExecOptions } from './host.js';
+import { onAbort } from '../async/on-abort.ts';
+import { CliError, Interrupted, TimedOut, Unavailable } from '../errors.ts';
+import { commandHere } from '../text/advice.ts';
+import type { ExecOptions } from './host.ts';
 
 /** The deadline and abort signal of one `Host.run` call. Every slow operation races against them. */
 export class CommandLimits {

@@ -2,16 +2,16 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { connect as connectTcp } from 'node:net';
 import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
-import { ConfigError, MissingNodeTool, Unavailable } from '../errors.js';
-import { localFailure } from '../system/local-failure.js';
-import { isWindows, programFile } from '../system/platform.js';
-import { commandTooLong } from '../text/quote.js';
-import { follow, type StartedProcess } from './follow.js';
-import type { ExecOptions, Host, Output } from './host.js';
-import { killArgv } from './kill.js';
-import { CommandLimits } from './limits.js';
-import { commandName, redactedLine } from './redact.js';
-import { windowsBrokerHint } from './windows.js';
+import { ConfigError, MissingNodeTool, Unavailable } from '../errors.ts';
+import { localFailure } from '../system/local-failure.ts';
+import { isWindows, programFile } from '../system/platform.ts';
+import { commandTooLong } from '../text/quote.ts';
+import { follow, type StartedProcess } from './follow.ts';
+import type { ExecOptions, Host, Output } from './host.ts';
+import { killArgv } from './kill.ts';
+import { CommandLimits } from './limits.ts';
+import { commandName, redactedLine } from './redact.ts';
+import { windowsBrokerHint } from './windows.ts';
 
 /** This machine: programs are started directly, without a shell. */
 export function localHost(debug: (line: string) => void = () => {}): Host {
@@ -39,7 +39,7 @@ class LocalHost implements Host {
     try {
       limits.check(); // do not start an aborted command
       options.onStart?.();
-      const start = isWindows ? (await import('../system/windows-program.js')).spawn : spawn;
+      const start = isWindows ? (await import('../system/windows-program.ts')).spawn : spawn;
       return await follow(startLocal(start, argv, options), options, limits);
     } catch (error) {
       const failure = spawnFailureOutput(error, argv, options);

@@ -1,9 +1,9 @@
 import type { AnyAuthMethod, BaseAgent } from 'ssh2';
-import { visibleLines } from '../format/visible.js';
-import { isTooManyTries, loginRefused, OneTryTooMany } from './connect-failures.js';
-import type { SshSettings } from './host.js';
-import { describeIdentity, type Identity, identitiesFor } from './identities.js';
-import type { ResolvedHost } from './ssh-config.js';
+import { visibleLines } from '../format/visible.ts';
+import { isTooManyTries, loginRefused, OneTryTooMany } from './connect-failures.ts';
+import type { SshSettings } from './host.ts';
+import { describeIdentity, type Identity, identitiesFor } from './identities.ts';
+import type { ResolvedHost } from './ssh-config.ts';
 
 /** The next login attempt. */
 type LoginStep =

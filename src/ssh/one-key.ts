@@ -1,9 +1,9 @@
 import { Socket } from 'node:net';
 import ssh2 from 'ssh2';
-import { whileSigning } from './agent-keys.js';
-import type { SshSettings } from './host.js';
-import type { Identity, KeyFile } from './identities.js';
-import type { InteractiveRunner, Login } from './login.js';
+import { whileSigning } from './agent-keys.ts';
+import type { SshSettings } from './host.ts';
+import type { Identity, KeyFile } from './identities.ts';
+import type { InteractiveRunner, Login } from './login.ts';
 
 /** The key is encrypted and prompting is not possible. */
 class KeyLocked extends Error {}

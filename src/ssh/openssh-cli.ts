@@ -1,11 +1,11 @@
-import { type CliError, NotPermitted, Unavailable, WrongHostKey } from '../errors.js';
-import { commandHere } from '../text/advice.js';
-import { quoteWords } from '../text/quote.js';
-import { specifyKeyHint } from './connect-failures.js';
-import type { SshSettings } from './host.js';
-import { jumpHostOf } from './route.js';
-import { mayHaveRunHint } from './session.js';
-import { type ResolvedHost, sshArguments } from './ssh-config.js';
+import { type CliError, NotPermitted, Unavailable, WrongHostKey } from '../errors.ts';
+import { commandHere } from '../text/advice.ts';
+import { quoteWords } from '../text/quote.ts';
+import { specifyKeyHint } from './connect-failures.ts';
+import type { SshSettings } from './host.ts';
+import { jumpHostOf } from './route.ts';
+import { mayHaveRunHint } from './session.ts';
+import { type ResolvedHost, sshArguments } from './ssh-config.ts';
 
 /**
  * Translates a host's settings into `ssh` arguments. `signal` aborts the resolution of jump hosts.

@@ -1,5 +1,5 @@
-import { hideInArgument, isSecretKey } from '../text/hide-secrets.js';
-import { markScript } from './marks.js';
+import { hideInArgument, isSecretKey } from '../text/hide-secrets.ts';
+import { markScript } from './marks.ts';
 
 /** Commands that take a key as an option's value, and these options. */
 const keyCommand = /^add_(signing|uaa)_key$/;

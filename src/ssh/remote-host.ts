@@ -1,16 +1,16 @@
 import type { Duplex } from 'node:stream';
-import { Unavailable } from '../errors.js';
-import { commandLine } from '../text/quote.js';
-import { CommandOutputFilter } from './command-output.js';
-import { ChannelRefused, sessionRefused, tunnelRefused } from './connect-failures.js';
-import type { Connection } from './connection.js';
-import { follow, type StartedProcess } from './follow.js';
-import type { ExecOptions, Host, Output } from './host.js';
-import { CommandLimits, StartWatchdog, trySshHint } from './limits.js';
-import { commandName, redactedLine } from './redact.js';
-import { Semaphore } from './semaphore.js';
-import { adaptSession, mayHaveRunHint, resize, type Session } from './session.js';
-import { attachTerminal, type TerminalSize, terminalSize, writeToTerminal } from './terminal.js';
+import { Unavailable } from '../errors.ts';
+import { commandLine } from '../text/quote.ts';
+import { CommandOutputFilter } from './command-output.ts';
+import { ChannelRefused, sessionRefused, tunnelRefused } from './connect-failures.ts';
+import type { Connection } from './connection.ts';
+import { follow, type StartedProcess } from './follow.ts';
+import type { ExecOptions, Host, Output } from './host.ts';
+import { CommandLimits, StartWatchdog, trySshHint } from './limits.ts';
+import { commandName, redactedLine } from './redact.ts';
+import { Semaphore } from './semaphore.ts';
+import { adaptSession, mayHaveRunHint, resize, type Session } from './session.ts';
+import { attachTerminal, type TerminalSize, terminalSize, writeToTerminal } from './terminal.ts';
 
 /** One less than sshd's default, to keep a session free for killing a command. */
 const maxSessions = 9;

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { connect, type Socket } from 'node:net';
 import { Duplex, type Readable, type Writable } from 'node:stream';
-import { onAbort } from '../async/on-abort.js';
-import { CliError, ConfigError, Unavailable } from '../errors.js';
-import { isWindows, programFile } from '../system/platform.js';
-import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.js';
-import type { SshSettings } from './host.js';
-import { expandPath, expandTokens, type ResolvedHost, resolveHost } from './ssh-config.js';
+import { onAbort } from '../async/on-abort.ts';
+import { CliError, ConfigError, Unavailable } from '../errors.ts';
+import { isWindows, programFile } from '../system/platform.ts';
+import { connectTimedOut, explainConnectError, loginAborted } from './connect-failures.ts';
+import type { SshSettings } from './host.ts';
+import { expandPath, expandTokens, type ResolvedHost, resolveHost } from './ssh-config.ts';
 
 /** The byte stream that carries SSH. */
 export interface Route {

@@ -1,4 +1,4 @@
-import { untilAborted } from './limits.js';
+import { untilAborted } from './limits.ts';
 
 /** A semaphore for the commands on one connection: sshd limits concurrent sessions (MaxSessions, 10 by default). */
 export class Semaphore {

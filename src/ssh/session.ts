@@ -1,11 +1,11 @@
 import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
-import { Unavailable } from '../errors.js';
-import { commandLine } from '../text/quote.js';
-import type { CommandOutputFilter } from './command-output.js';
-import type { StartedProcess } from './follow.js';
-import { killArgv } from './kill.js';
-import type { TerminalSize } from './terminal.js';
+import { Unavailable } from '../errors.ts';
+import { commandLine } from '../text/quote.ts';
+import type { CommandOutputFilter } from './command-output.ts';
+import type { StartedProcess } from './follow.ts';
+import { killArgv } from './kill.ts';
+import type { TerminalSize } from './terminal.ts';
 
 /** The part of ssh2's channel that a command needs. */
 export interface SessionChannel extends Writable, Pick<Readable, 'resume'> {

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
-import type { SshSettings } from './host.js';
-import { sshArguments } from './ssh-config.js';
+import type { SshSettings } from './host.ts';
+import { sshArguments } from './ssh-config.ts';
 
 /** True if the ControlPath of the user's ssh_config leads to a master that is logged in. It opens no connection. */
 export function hasOpenMaster(settings: SshSettings, signal: AbortSignal): Promise<boolean> {

@@ -3,13 +3,13 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname as localHostname } from 'node:os';
 import { promisify } from 'node:util';
-import { ConfigError, Interrupted } from '../errors.js';
-import { accountHome, accountId, accountName } from '../system/account.js';
-import { localFailure } from '../system/local-failure.js';
-import { isWindows, programFile } from '../system/platform.js';
-import { commandHere } from '../text/advice.js';
-import type { SshSettings } from './host.js';
-import { windowsAgent, windowsKnownHosts, windowsPath, windowsPathStart } from './windows.js';
+import { ConfigError, Interrupted } from '../errors.ts';
+import { accountHome, accountId, accountName } from '../system/account.ts';
+import { localFailure } from '../system/local-failure.ts';
+import { isWindows, programFile } from '../system/platform.ts';
+import { commandHere } from '../text/advice.ts';
+import type { SshSettings } from './host.ts';
+import { windowsAgent, windowsKnownHosts, windowsPath, windowsPathStart } from './windows.ts';
 
 /** A host's effective OpenSSH configuration: `ssh -G` merged with the settings, with paths expanded. */
 export interface ResolvedHost {

@@ -2,21 +2,21 @@ import { execFile } from 'node:child_process';
 import { access, readFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { promisify } from 'node:util';
-import { requireWebAssemblyMemory } from '../system/local-failure.js';
-import { isWindows, programFile } from '../system/platform.js';
-import { decodeAsciiFormat } from '../text/text-lines.js';
-import { listAgentKeys } from './agent-keys.js';
-import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.js';
-import type { ExecOptions, Host, Output, SshSettings } from './host.js';
-import { hostKeyCheck } from './host-key.js';
-import { type KeyFile, readKeyFiles } from './identities.js';
-import { CommandLimits, untilAborted } from './limits.js';
-import { commandName } from './redact.js';
-import { jumpHostOf } from './route.js';
-import { inLoginSlot } from './semaphore.js';
-import { hasOpenMaster } from './shared-master.js';
-import { type ResolvedHost, resolveHost } from './ssh-config.js';
-import { noSystemSsh } from './windows.js';
+import { requireWebAssemblyMemory } from '../system/local-failure.ts';
+import { isWindows, programFile } from '../system/platform.ts';
+import { decodeAsciiFormat } from '../text/text-lines.ts';
+import { listAgentKeys } from './agent-keys.ts';
+import { loginAborted, NoCommonAlgorithm, OneTryTooMany } from './connect-failures.ts';
+import type { ExecOptions, Host, Output, SshSettings } from './host.ts';
+import { hostKeyCheck } from './host-key.ts';
+import { type KeyFile, readKeyFiles } from './identities.ts';
+import { CommandLimits, untilAborted } from './limits.ts';
+import { commandName } from './redact.ts';
+import { jumpHostOf } from './route.ts';
+import { inLoginSlot } from './semaphore.ts';
+import { hasOpenMaster } from './shared-master.ts';
+import { type ResolvedHost, resolveHost } from './ssh-config.ts';
+import { noSystemSsh } from './windows.ts';
 
 /** A machine over SSH. Nothing is read, loaded or connected before its first use. */
 export function openHost(settings: SshSettings): Host {
@@ -92,7 +92,7 @@ class SshHost implements Host {
     const reason = await untilAborted(checking, signal, () => loginAborted(resolved));
     if (reason !== undefined) return this.#openSsh(reason);
     requireWebAssemblyMemory();
-    const [{ RemoteHost }, { connectHost }] = await Promise.all([import('./remote-host.js'), import('./jump.js')]);
+    const [{ RemoteHost }, { connectHost }] = await Promise.all([import('./remote-host.ts'), import('./jump.ts')]);
     const logIn = (lifetime: AbortSignal) => connectHost(this.#settings, resolved, lifetime);
     const aborted = () => loginAborted(resolved);
     const open = (lifetime: AbortSignal) => inLoginSlot(lifetime, aborted, () => logIn(lifetime));
@@ -102,7 +102,7 @@ class SshHost implements Host {
   async #openSsh(reason: string): Promise<Host> {
     if (isWindows) throw noSystemSsh(this.name, reason);
     this.#debug(`${this.name}: using the system's ssh: ${reason}`);
-    const { OpenSshHost } = await import('./openssh.js');
+    const { OpenSshHost } = await import('./openssh.ts');
     return new OpenSshHost(this.name, this.#settings, await this.#resolve());
   }
 

@@ -1,10 +1,10 @@
-import { type CliError, MissingProgram, NotPermitted } from '../errors.js';
-import { toCopy } from '../text/advice.js';
-import { quoteWord } from '../text/quote.js';
-import { type Container, containerText } from './container.js';
-import type { ExecOptions, Host, Output } from './host.js';
-import { script } from './script.js';
-import { runPastSudo } from './sudo/run-past-sudo.js';
+import { type CliError, MissingProgram, NotPermitted } from '../errors.ts';
+import { toCopy } from '../text/advice.ts';
+import { quoteWord } from '../text/quote.ts';
+import { type Container, containerText } from './container.ts';
+import type { ExecOptions, Host, Output } from './host.ts';
+import { script } from './script.ts';
+import { runPastSudo } from './sudo/run-past-sudo.ts';
 
 export interface RootOptions extends ExecOptions {
   /** A line for the hint of a refusal, which names what works without root. */

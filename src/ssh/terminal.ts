@@ -1,5 +1,5 @@
 import type { Readable, Writable } from 'node:stream';
-import { isWindows } from '../system/platform.js';
+import { isWindows } from '../system/platform.ts';
 
 /** The local terminal's properties, as sent to the remote side. */
 export interface TerminalSize {

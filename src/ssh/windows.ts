@@ -1,7 +1,7 @@
 // What differs if SSH starts on Windows, whose `ssh` is Microsoft's or that of Git for Windows, or ends there.
 import { existsSync } from 'node:fs';
-import { ConfigError } from '../errors.js';
-import { isWindowsNull, programFile } from '../system/platform.js';
+import { ConfigError } from '../errors.ts';
+import { isWindowsNull, programFile } from '../system/platform.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

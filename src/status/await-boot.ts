@@ -1,12 +1,12 @@
-import { LoginRefused } from '../api/errors.js';
-import { asRecord } from '../api/shapes.js';
-import { stopwatch } from '../async/clock.js';
-import { poll } from '../async/poll.js';
-import type { Node } from '../cluster/cluster.js';
-import { isTemporary } from '../cluster/retry.js';
-import { requireConnection } from '../cluster/tool-connection.js';
-import { asUnknown, CliError, NotOverHttp, TimedOut, Unavailable } from '../errors.js';
-import { isBooted } from './boot-end.js';
+import { LoginRefused } from '../api/errors.ts';
+import { asRecord } from '../api/shapes.ts';
+import { stopwatch } from '../async/clock.ts';
+import { poll } from '../async/poll.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { isTemporary } from '../cluster/retry.ts';
+import { requireConnection } from '../cluster/tool-connection.ts';
+import { asUnknown, CliError, NotOverHttp, TimedOut, Unavailable } from '../errors.ts';
+import { isBooted } from './boot-end.ts';
 
 interface BootWait {
   readonly limitMs: number;

@@ -1,8 +1,8 @@
-import { hasBooted } from '../cluster/booted.js';
-import type { Node } from '../cluster/cluster.js';
-import { fallBackIfDisconnected } from '../cluster/fallback.js';
-import { NotOverHttp } from '../errors.js';
-import { localListeners } from './listeners.js';
+import { hasBooted } from '../cluster/booted.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { fallBackIfDisconnected } from '../cluster/fallback.ts';
+import { NotOverHttp } from '../errors.ts';
+import { localListeners } from './listeners.ts';
 
 /** Whether the node has ended its boot. Throws NotOverHttp if the node tool must decide, and the errors of the API. */
 export async function isBooted(node: Node): Promise<boolean> {

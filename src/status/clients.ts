@@ -5,13 +5,13 @@ import {
   inVhost,
   listClientConnections,
   listConnections,
-} from '../api/connections.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { getStatisticsMode } from '../api/overview.js';
-import { asRecord, messageRate, rateColumns, rateOf } from '../api/shapes.js';
-import { collectItems } from '../async/items.js';
-import { quotedName, shownName } from '../format/visible.js';
-import { joinFirst } from '../text/first-few.js';
+} from '../api/connections.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { getStatisticsMode } from '../api/overview.ts';
+import { asRecord, messageRate, rateColumns, rateOf } from '../api/shapes.ts';
+import { collectItems } from '../async/items.ts';
+import { quotedName, shownName } from '../format/visible.ts';
+import { joinFirst } from '../text/first-few.ts';
 
 /** All connections that share a user, a host and a name. */
 export interface Client {

@@ -1,7 +1,7 @@
-import { Atom, type Properties, type Term, Tuple } from '../format/erlang/term.js';
-import { hasFeature } from '../versions/capabilities.js';
-import type { ClusterStatus, Listener } from './cluster-status.js';
-import { listenerInterface, listenerPurpose } from './listeners.js';
+import { Atom, type Properties, type Term, Tuple } from '../format/erlang/term.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import type { ClusterStatus, Listener } from './cluster-status.ts';
+import { listenerInterface, listenerPurpose } from './listeners.ts';
 
 /** Formats the status like the node's version (rabbitmq_cli `cluster_status_command.ex`), without a trailing newline. */
 export function clusterStatusText(status: ClusterStatus): string {

@@ -1,12 +1,12 @@
-import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.js';
-import type { ManagementApi } from '../api/management-api.js';
-import { type ClusterNode, listNodes } from '../api/nodes.js';
-import { getFullOverview, getOverview, identityColumns, type Overview } from '../api/overview.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { isAddressOf, nodesBehind } from '../cluster/load-balancer.js';
-import { CliError, Unavailable } from '../errors.js';
-import { hasFeature } from '../versions/capabilities.js';
-import { getAlarms } from './node-check.js';
+import { type FeatureFlag, listFeatureFlags } from '../api/feature-flags.ts';
+import type { ManagementApi } from '../api/management-api.ts';
+import { type ClusterNode, listNodes } from '../api/nodes.ts';
+import { getFullOverview, getOverview, identityColumns, type Overview } from '../api/overview.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { isAddressOf, nodesBehind } from '../cluster/load-balancer.ts';
+import { CliError, Unavailable } from '../errors.ts';
+import { hasFeature } from '../versions/capabilities.ts';
+import { getAlarms } from './node-check.ts';
 
 /** The data of `cluster_status`, gathered over HTTP and printed in three formats. */
 export interface ClusterStatus {

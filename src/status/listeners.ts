@@ -1,8 +1,8 @@
-import { tagHint } from '../api/errors.js';
-import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overview.js';
-import type { Node } from '../cluster/cluster.js';
-import { NotOverHttp, NotPermitted } from '../errors.js';
-import { hasFeature } from '../versions/capabilities.js';
+import { tagHint } from '../api/errors.ts';
+import { getListeners, hasStatisticsDisabled, type Listener } from '../api/overview.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { NotOverHttp, NotPermitted } from '../errors.ts';
+import { hasFeature } from '../versions/capabilities.ts';
 
 /**
  * Returns this node's listeners. If HTTP lists none, throws NotOverHttp if the node keeps no statistics, and otherwise

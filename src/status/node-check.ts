@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkAlarms, type HealthCheckResponse } from '../api/health.js';
-import type { ManagementApi, Path } from '../api/management-api.js';
-import { listNodes } from '../api/nodes.js';
-import { asRecord } from '../api/shapes.js';
-import type { Node } from '../cluster/cluster.js';
-import { wholeHealthCheck } from '../cluster/visibility.js';
-import { CheckFailed, CheckReport, NotFound, NotOverHttp } from '../errors.js';
-import { nothing, type Result, value } from '../format/result.js';
-import type { Alarm } from './cluster-status.js';
+import { checkAlarms, type HealthCheckResponse } from '../api/health.ts';
+import type { ManagementApi, Path } from '../api/management-api.ts';
+import { listNodes } from '../api/nodes.ts';
+import { asRecord } from '../api/shapes.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { wholeHealthCheck } from '../cluster/visibility.ts';
+import { CheckFailed, CheckReport, NotFound, NotOverHttp } from '../errors.ts';
+import { nothing, type Result, value } from '../format/result.ts';
+import type { Alarm } from './cluster-status.ts';
 
 interface CheckOutputOptions {
   /** The message on success. */

@@ -1,11 +1,11 @@
 // What the node tool reports in place of the HTTP API when the management statistics are off.
 
-import type { ClusterNode } from '../api/nodes.js';
-import type { Listener } from '../api/overview.js';
-import { asRecord } from '../api/shapes.js';
-import type { Node } from '../cluster/cluster.js';
-import { listenerOfTool, queryTool } from '../cluster/discovery.js';
-import { CheckFailed } from '../errors.js';
+import type { ClusterNode } from '../api/nodes.ts';
+import type { Listener } from '../api/overview.ts';
+import { asRecord } from '../api/shapes.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { listenerOfTool, queryTool } from '../cluster/discovery.ts';
+import { CheckFailed } from '../errors.ts';
 
 export type NodeFigures = Pick<
   ClusterNode,

@@ -1,11 +1,11 @@
-import { type ClusterNode, getNodeWithMemory } from '../api/nodes.js';
-import { getFullOverview, type Overview } from '../api/overview.js';
-import type { Node } from '../cluster/cluster.js';
-import type { Properties, Term } from '../format/erlang/term.js';
-import type { Alarm } from './cluster-status.js';
-import { alarmLine } from './cluster-status-format.js';
-import { listenerJson, listenerLine } from './listeners.js';
-import { getAlarms } from './node-check.js';
+import { type ClusterNode, getNodeWithMemory } from '../api/nodes.ts';
+import { getFullOverview, type Overview } from '../api/overview.ts';
+import type { Node } from '../cluster/cluster.ts';
+import type { Properties, Term } from '../format/erlang/term.ts';
+import type { Alarm } from './cluster-status.ts';
+import { alarmLine } from './cluster-status-format.ts';
+import { listenerJson, listenerLine } from './listeners.ts';
+import { getAlarms } from './node-check.ts';
 
 /** The part of rabbitmqctl's `status` JSON that is available over HTTP. Amounts are in bytes. */
 export interface NodeStatus {

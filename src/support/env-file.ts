@@ -1,4 +1,4 @@
-import { type HiddenConfig, hideInSettings } from '../text/hide-secrets.js';
+import { type HiddenConfig, hideInSettings } from '../text/hide-secrets.ts';
 
 /**
  * rabbitmq-env.conf is a shell script, in which any name or command may hold a secret. Keeps the names of variables and

@@ -1,5 +1,5 @@
-import { hideInJson, hideInLog, hideKnown, hideSecrets } from '../text/hide-secrets.js';
-import type { BundleFile } from './node-files.js';
+import { hideInJson, hideInLog, hideKnown, hideSecrets } from '../text/hide-secrets.ts';
+import type { BundleFile } from './node-files.ts';
 
 export interface Masks {
   /** True if a secret stays in the files, because it is also a name or a fixed word there. */

@@ -1,18 +1,18 @@
 import { randomUUID } from 'node:crypto';
 import { stripVTControlCharacters } from 'node:util';
-import { printJson } from '../api/json.js';
-import { path } from '../api/management-api.js';
-import { asRecord } from '../api/shapes.js';
-import { askNodeToolOrThrow } from '../checks/facts/node-queries.js';
-import type { Node } from '../cluster/cluster.js';
-import { CheckFailed, CliError, Interrupted } from '../errors.js';
-import { readContainerLog, readPreviousLog } from '../machines/containers/container-log.js';
-import { readContainerState } from '../machines/containers/container-state.js';
-import { type Container, containerText } from '../ssh/container.js';
-import { script } from '../ssh/script.js';
-import { runAsOwner } from '../ssh/sudo.js';
-import { hideInErlangConfig, hideInSettings } from '../text/hide-secrets.js';
-import { hideInEnvFile } from './env-file.js';
+import { printJson } from '../api/json.ts';
+import { path } from '../api/management-api.ts';
+import { asRecord } from '../api/shapes.ts';
+import { askNodeToolOrThrow } from '../checks/facts/node-queries.ts';
+import type { Node } from '../cluster/cluster.ts';
+import { CheckFailed, CliError, Interrupted } from '../errors.ts';
+import { readContainerLog, readPreviousLog } from '../machines/containers/container-log.ts';
+import { readContainerState } from '../machines/containers/container-state.ts';
+import { type Container, containerText } from '../ssh/container.ts';
+import { script } from '../ssh/script.ts';
+import { runAsOwner } from '../ssh/sudo.ts';
+import { hideInErlangConfig, hideInSettings } from '../text/hide-secrets.ts';
+import { hideInEnvFile } from './env-file.ts';
 
 /** The most bytes of one node's log, and of any other file from its machine. */
 export const sizeLimits = { log: 10 * 2 ** 20, file: 2 ** 20 } as const;

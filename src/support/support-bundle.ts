@@ -1,19 +1,19 @@
 import { open, rm } from 'node:fs/promises';
-import type { Cluster } from '../cluster/cluster.js';
-import type { Settings } from '../config/settings.js';
-import { doctorJson, everyNode, examine, treeText } from '../doctor/run-doctor.js';
-import { asUnknown } from '../errors.js';
-import { counted, folded } from '../format/prose.js';
-import type { Result } from '../format/result.js';
-import { visibleJson, visibleLines } from '../format/visible.js';
-import { reportJson } from '../health/report.js';
-import { reportText } from '../health/report-text.js';
-import { configuredOptions } from '../health/run-health.js';
-import { takeHealth } from '../health/take-health.js';
-import { writingFile } from '../system/file-error.js';
-import { chooseMasks } from './masks.js';
-import { type Collected, collectNode, type Missing, orMissing, sizeLimits } from './node-files.js';
-import { packArchive } from './tar.js';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Settings } from '../config/settings.ts';
+import { doctorJson, everyNode, examine, treeText } from '../doctor/run-doctor.ts';
+import { asUnknown } from '../errors.ts';
+import { counted, folded } from '../format/prose.ts';
+import type { Result } from '../format/result.ts';
+import { visibleJson, visibleLines } from '../format/visible.ts';
+import { reportJson } from '../health/report.ts';
+import { reportText } from '../health/report-text.ts';
+import { configuredOptions } from '../health/run-health.ts';
+import { takeHealth } from '../health/take-health.ts';
+import { writingFile } from '../system/file-error.ts';
+import { chooseMasks } from './masks.ts';
+import { type Collected, collectNode, type Missing, orMissing, sizeLimits } from './node-files.ts';
+import { packArchive } from './tar.ts';
 
 /** The part of the command context that `support-bundle` uses. */
 export interface BundleContext {

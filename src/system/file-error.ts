@@ -1,4 +1,4 @@
-import { CliError, FileError } from '../errors.js';
+import { CliError, FileError } from '../errors.ts';
 
 /** The attempted file operation. */
 export type FileUse = 'read' | 'write';

@@ -1,4 +1,4 @@
-import { LocalFailure } from '../errors.js';
+import { LocalFailure } from '../errors.ts';
 
 /**
  * Explains an error, or one of its causes, that means that this machine has run out of something. Returns undefined for

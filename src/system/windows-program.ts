@@ -1,8 +1,8 @@
 import { type ChildProcess, type SpawnOptions, spawn as spawnDirectly } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { spawn as spawnThroughCmd } from 'cross-spawn';
-import { ConfigError } from '../errors.js';
-import { isExecutable, programFile, shellArgv } from './platform.js';
+import { ConfigError } from '../errors.ts';
+import { isExecutable, programFile, shellArgv } from './platform.ts';
 
 /**
  * Node's `spawn` for Windows. Only cmd.exe runs a `.cmd` or `.bat` file, so cross-spawn quotes each argument for it.

@@ -1,6 +1,6 @@
-import { isWindows } from '../system/platform.js';
-import { quoteForPowerShell, windowsLine, windowsOption } from '../system/windows-words.js';
-import { quoteWords } from './quote.js';
+import { isWindows } from '../system/platform.ts';
+import { quoteForPowerShell, windowsLine, windowsOption } from '../system/windows-words.ts';
+import { quoteWords } from './quote.ts';
 
 /**
  * The options that selected the target of this invocation. Every suggested command repeats them, so that it reaches the

@@ -1,4 +1,4 @@
-import { DataError } from '../errors.js';
+import { DataError } from '../errors.ts';
 
 /** Linux's limit for one argument (MAX_ARG_STRLEN). sshd passes the whole command to the login shell as one argument. */
 const maxArgumentBytes = 128 * 1024 - 1;

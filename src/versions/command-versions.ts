@@ -1,4 +1,4 @@
-import { compareVersions } from './capabilities.js';
+import { compareVersions } from './capabilities.ts';
 
 /** The first and last version with a command. `not` is an inclusive range in a later series that still lacks it. */
 interface CommandRange {

@@ -1,7 +1,7 @@
 // Keys of rabbitmq.conf that a version removed or narrowed. Source: deps/*/priv/schema of RabbitMQ's release tags.
-import { compareVersions } from './capabilities.js';
-import { type ConfigRule, isInterpolated } from './config-settings.js';
-import type { VersionSpan } from './upgrade-path.js';
+import { compareVersions } from './capabilities.ts';
+import { type ConfigRule, isInterpolated } from './config-settings.ts';
+import type { VersionSpan } from './upgrade-path.ts';
 
 /** Matches keys as schemas write them: `$name` stands for one part, in which dots are escaped. */
 function keyPattern(keys: readonly string[]): RegExp {

@@ -1,5 +1,5 @@
-import type { ConfigRule } from './config-settings.js';
-import { entersSpan, stricterHttpSpan, type VersionSpan } from './upgrade-path.js';
+import type { ConfigRule } from './config-settings.ts';
+import { entersSpan, stricterHttpSpan, type VersionSpan } from './upgrade-path.ts';
 
 /** What a version changes. `advice` follows `problem` after `separator`, by default a colon. */
 export interface ConfigChange extends Pick<ConfigRule, 'level' | 'problem' | 'source'> {

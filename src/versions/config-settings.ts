@@ -1,4 +1,4 @@
-import type { VersionSpan } from './upgrade-path.js';
+import type { VersionSpan } from './upgrade-path.ts';
 
 /** A setting by its dotted name, its value, and the file that has it. Values may be secrets: they are compared, never shown. */
 export interface Setting {

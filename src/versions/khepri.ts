@@ -1,5 +1,5 @@
-import type { FeatureFlag } from '../api/feature-flags.js';
-import { hasFeature } from './capabilities.js';
+import type { FeatureFlag } from '../api/feature-flags.ts';
+import { hasFeature } from './capabilities.ts';
 
 interface KhepriFacts {
   readonly flags?: readonly FeatureFlag[] | undefined;

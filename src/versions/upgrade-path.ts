@@ -1,4 +1,4 @@
-import { compareVersions, gainsFeature, hasFeature, isAtLeast, seriesOf } from './capabilities.js';
+import { compareVersions, gainsFeature, hasFeature, isAtLeast, seriesOf } from './capabilities.ts';
 
 export type PathVerdict =
   /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */

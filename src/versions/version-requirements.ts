@@ -1,4 +1,4 @@
-import { compareVersions, hasFeature, isAtLeast, seriesOf } from './capabilities.js';
+import { compareVersions, hasFeature, isAtLeast, seriesOf } from './capabilities.ts';
 
 /**
  * Flags that each series newly requires. Source: the `required` stability in each series' tags (rabbit_core_ff.erl and

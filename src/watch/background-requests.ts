@@ -1,11 +1,11 @@
-import { getOverview, identityColumns } from '../api/overview.js';
-import { type Clock, stopwatch } from '../async/clock.js';
-import { hasBooted } from '../cluster/booted.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { memberNames } from '../cluster/discovery.js';
-import { shortReason } from '../cluster/failover-api.js';
-import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.js';
-import type { HttpRecord } from './record.js';
+import { getOverview, identityColumns } from '../api/overview.ts';
+import { type Clock, stopwatch } from '../async/clock.ts';
+import { hasBooted } from '../cluster/booted.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { memberNames } from '../cluster/discovery.ts';
+import { shortReason } from '../cluster/failover-api.ts';
+import { CheckFailed, CliError, DataError, Interrupted, TimedOut, Unavailable } from '../errors.ts';
+import type { HttpRecord } from './record.ts';
 
 interface TimedResult<T> {
   /** Request time in ISO 8601. */
@@ -72,7 +72,11 @@ export class NodeProbe {
   defect: unknown;
   #asking: Promise<void> | undefined;
 
-  constructor(readonly node: Node) {}
+  readonly node: Node;
+
+  constructor(node: Node) {
+    this.node = node;
+  }
 
   /** Resolves when the node answers or the request times out; never rejects. */
   ask(): Promise<void> {

@@ -1,9 +1,9 @@
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import { asRecord, columnList } from '../api/shapes.js';
-import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
-import type { ScreenColumn } from './layout.js';
-import { type Fields, numberOf, pageSize, rateIn, textOf } from './requests.js';
-import { containsText } from './screen-state.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import { asRecord, columnList } from '../api/shapes.ts';
+import { formatAmount, formatBytes, formatRate } from './format-numbers.ts';
+import type { ScreenColumn } from './layout.ts';
+import { type Fields, numberOf, pageSize, rateIn, textOf } from './requests.ts';
+import { containsText } from './screen-state.ts';
 
 export type ClientList = 'connections' | 'channels';
 

@@ -5,7 +5,7 @@ import {
   hasGap,
   type NodeRecord,
   type WatchRecord,
-} from './record.js';
+} from './record.ts';
 
 export type WatchSample = Omit<WatchRecord, 'events'>;
 

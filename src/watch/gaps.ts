@@ -1,8 +1,8 @@
-import type { ClusterNode } from '../api/nodes.js';
-import { hiddenVhostsReason, statisticsOff } from '../checks/facts/missing-data.js';
-import { joinNames } from '../checks/finding.js';
-import type { GapRecord } from './record.js';
-import type { Statistics } from './requests.js';
+import type { ClusterNode } from '../api/nodes.ts';
+import { hiddenVhostsReason, statisticsOff } from '../checks/facts/missing-data.ts';
+import { joinNames } from '../checks/finding.ts';
+import type { GapRecord } from './record.ts';
+import type { Statistics } from './requests.ts';
 
 /** Lists what a sample lacks of the nodes' figures. `rows` are the members with their statistics. */
 export function statisticsGaps(statistics: Statistics | undefined, rows: readonly ClusterNode[]): readonly GapRecord[] {

@@ -1,14 +1,14 @@
-import { printJson } from '../api/json.js';
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import { asRecord, expectList } from '../api/shapes.js';
-import type { Clock } from '../async/clock.js';
-import { CliError, NotFound } from '../errors.js';
-import { BackgroundRequest } from './background-requests.js';
-import { clientAddress, fetchClients, givenName } from './clients.js';
-import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
-import type { QueueRecord, QueueSort } from './record.js';
-import { type Fields, fetchMatchingQueues, numberOf, pageSize, queueRecord, rateIn, textOf } from './requests.js';
-import type { MainList, Subject } from './screen-state.js';
+import { printJson } from '../api/json.ts';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import { asRecord, expectList } from '../api/shapes.ts';
+import type { Clock } from '../async/clock.ts';
+import { CliError, NotFound } from '../errors.ts';
+import { BackgroundRequest } from './background-requests.ts';
+import { clientAddress, fetchClients, givenName } from './clients.ts';
+import { formatAmount, formatBytes, formatRate } from './format-numbers.ts';
+import type { QueueRecord, QueueSort } from './record.ts';
+import { type Fields, fetchMatchingQueues, numberOf, pageSize, queueRecord, rateIn, textOf } from './requests.ts';
+import type { MainList, Subject } from './screen-state.ts';
 
 /** Data that the screen needs and records do not have: a list, or the details of one object. */
 export type Question = { readonly list: MainList; readonly filter: string; readonly sort: QueueSort } | Subject;
@@ -31,11 +31,14 @@ export class Inspector {
   #request: BackgroundRequest<Answer>;
   #cancel = new AbortController();
 
-  constructor(
-    readonly api: () => ManagementApi | undefined,
-    readonly clock: Clock,
-    readonly onAnswer: () => void,
-  ) {
+  readonly api: () => ManagementApi | undefined;
+  readonly clock: Clock;
+  readonly onAnswer: () => void;
+
+  constructor(api: () => ManagementApi | undefined, clock: Clock, onAnswer: () => void) {
+    this.api = api;
+    this.clock = clock;
+    this.onAnswer = onAnswer;
     this.#request = new BackgroundRequest(clock);
   }
 

@@ -1,8 +1,8 @@
-import { painter } from '../format/colours.js';
-import { displayWidth, isNarrow, shorten } from '../format/prose.js';
-import { shortenApart } from '../format/shorten-apart.js';
-import { visible } from '../format/visible.js';
-import type { Size } from './screen-lines.js';
+import { painter } from '../format/colours.ts';
+import { displayWidth, isNarrow, shorten } from '../format/prose.ts';
+import { shortenApart } from '../format/shorten-apart.ts';
+import { visible } from '../format/visible.ts';
+import type { Size } from './screen-lines.ts';
 
 export type Tone = 'plain' | 'faint' | 'good' | 'warn' | 'bad' | 'title' | 'chosen';
 
@@ -122,7 +122,11 @@ export class Frame {
   #rows: readonly (readonly Cell[])[] = [];
   #size: Size = { columns: 0, rows: 0 };
 
-  constructor(readonly colour: boolean) {}
+  readonly colour: boolean;
+
+  constructor(colour: boolean) {
+    this.colour = colour;
+  }
 
   /** Returns the escapes and text that turn the last frame into this one. Redraws everything after a resize. */
   update(lines: readonly Line[], size: Size): string {

@@ -1,10 +1,10 @@
-import type { ManagementApi } from '../api/management-api.js';
-import type { Clock } from '../async/clock.js';
-import { Inspector } from './inspector.js';
-import { Frame } from './layout.js';
-import { mainList } from './main-list.js';
-import { type EventRecord, longestFirst, type QueueSort, queueSorts, type WatchRecord } from './record.js';
-import { keyContext, type Size, screenLines } from './screen-lines.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { Clock } from '../async/clock.ts';
+import { Inspector } from './inspector.ts';
+import { Frame } from './layout.ts';
+import { mainList } from './main-list.ts';
+import { type EventRecord, longestFirst, type QueueSort, queueSorts, type WatchRecord } from './record.ts';
+import { keyContext, type Size, screenLines } from './screen-lines.ts';
 import {
   applyKey,
   History,
@@ -15,7 +15,7 @@ import {
   type Subject,
   splitKeys,
   type View,
-} from './screen-state.js';
+} from './screen-state.ts';
 
 /** The output terminal. */
 export interface Canvas {
@@ -56,10 +56,12 @@ export class LiveView {
   #pending = false;
   #busy = false;
 
-  constructor(
-    readonly canvas: Canvas,
-    readonly options: LiveViewOptions,
-  ) {
+  readonly canvas: Canvas;
+  readonly options: LiveViewOptions;
+
+  constructor(canvas: Canvas, options: LiveViewOptions) {
+    this.canvas = canvas;
+    this.options = options;
     this.#frame = new Frame(options.colour);
     const inspector = () => options.api && new Inspector(options.api, options.clock, () => this.#dataChanged());
     this.#list = inspector();

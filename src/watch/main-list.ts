@@ -1,10 +1,10 @@
-import { queueName } from '../checks/finding.js';
-import { type ClientList, clientColumns, clientMatches } from './clients.js';
-import { formatAge, formatAmount, formatRate } from './format-numbers.js';
-import { fitColumns, type Line, rowLines, type ScreenColumn, sparkline, titleLine } from './layout.js';
-import { hasGap, type QueueRecord, type QueueSort, type WatchRecord } from './record.js';
-import { pageSize } from './requests.js';
-import { containsText, type History, type ScreenState, type Subject } from './screen-state.js';
+import { queueName } from '../checks/finding.ts';
+import { type ClientList, clientColumns, clientMatches } from './clients.ts';
+import { formatAge, formatAmount, formatRate } from './format-numbers.ts';
+import { fitColumns, type Line, rowLines, type ScreenColumn, sparkline, titleLine } from './layout.ts';
+import { hasGap, type QueueRecord, type QueueSort, type WatchRecord } from './record.ts';
+import { pageSize } from './requests.ts';
+import { containsText, type History, type ScreenState, type Subject } from './screen-state.ts';
 
 /** The columns of the queue list for a screen of this width. `title` heads the first one. */
 function queueColumns(

@@ -1,5 +1,5 @@
-import type { Level } from '../checks/finding.js';
-import { visibleJson } from '../format/visible.js';
+import type { Level } from '../checks/finding.ts';
+import { visibleJson } from '../format/visible.ts';
 
 /** One interval of `watch`: a line of its NDJSON output or of a recording. Within one `version`, keys are only added. */
 export interface WatchRecord {

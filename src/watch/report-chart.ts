@@ -1,4 +1,4 @@
-import { visible } from '../format/visible.js';
+import { visible } from '../format/visible.ts';
 
 export interface ChartLine {
   readonly label: string;

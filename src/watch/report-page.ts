@@ -1,8 +1,8 @@
-import { counted } from '../format/prose.js';
-import { formatAmount, formatBytes, formatRate } from './format-numbers.js';
-import { needsAttention } from './record.js';
-import { type Chart, type ChartLine, chartFigure, escapeHtml, formatUtc } from './report-chart.js';
-import type { WatchReportData } from './report-writer.js';
+import { counted } from '../format/prose.ts';
+import { formatAmount, formatBytes, formatRate } from './format-numbers.ts';
+import { needsAttention } from './record.ts';
+import { type Chart, type ChartLine, chartFigure, escapeHtml, formatUtc } from './report-chart.ts';
+import type { WatchReportData } from './report-writer.ts';
 
 /** Maximum number of lines per chart; more would be indistinguishable. */
 const maxLines = 16;

@@ -1,14 +1,14 @@
 import { open, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { levels } from '../checks/finding.js';
-import { ConfigError, Defect, UsageError } from '../errors.js';
-import { fileError } from '../system/file-error.js';
-import { isWindows } from '../system/platform.js';
-import { percentUsed } from './format-numbers.js';
-import { gapTexts } from './gaps.js';
-import { type EventRecord, rateNames, type WatchRecord } from './record.js';
-import { reportPage } from './report-page.js';
-import { queueKey } from './screen-state.js';
+import { levels } from '../checks/finding.ts';
+import { ConfigError, Defect, UsageError } from '../errors.ts';
+import { fileError } from '../system/file-error.ts';
+import { isWindows } from '../system/platform.ts';
+import { percentUsed } from './format-numbers.ts';
+import { gapTexts } from './gaps.ts';
+import { type EventRecord, rateNames, type WatchRecord } from './record.ts';
+import { reportPage } from './report-page.ts';
+import { queueKey } from './screen-state.ts';
 
 /** The data of a report. */
 export interface WatchReportData {
@@ -139,11 +139,13 @@ export class Slots {
   readonly #series = new Map<string, Series>();
   #count = 0;
 
-  constructor(
-    readonly start: number,
-    /** Slot length in ms. */
-    public width: number,
-  ) {
+  readonly start: number;
+  /** Slot length in ms. */
+  public width: number;
+
+  constructor(start: number, width: number) {
+    this.start = start;
+    this.width = width;
     // With NaN, the search for a slot would never end.
     if (!(Number.isFinite(start) && width > 0)) throw new Defect(`invalid slots: start ${start}, width ${width} ms`);
   }

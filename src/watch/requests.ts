@@ -1,8 +1,8 @@
-import { type ManagementApi, path, type RequestOptions } from '../api/management-api.js';
-import { type ClusterNode, listNodes } from '../api/nodes.js';
-import { asRecord, columnList, expectList } from '../api/shapes.js';
-import { asUnknown } from '../errors.js';
-import { getAlarms } from '../status/node-check.js';
+import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import { type ClusterNode, listNodes } from '../api/nodes.ts';
+import { asRecord, columnList, expectList } from '../api/shapes.ts';
+import { asUnknown } from '../errors.ts';
+import { getAlarms } from '../status/node-check.ts';
 import {
   type AlarmRecord,
   longestFirst,
@@ -12,7 +12,7 @@ import {
   type QueuesRecord,
   type RatesRecord,
   type TotalsRecord,
-} from './record.js';
+} from './record.ts';
 
 /** Cluster-wide statistics as one node reports them. */
 export interface Statistics {

@@ -1,14 +1,14 @@
-import { systemClock } from '../async/clock.js';
-import { onAbort } from '../async/on-abort.js';
-import type { Cluster } from '../cluster/cluster.js';
-import { Interrupted } from '../errors.js';
-import type { StreamColours } from '../format/colours.js';
-import type { Result, Sink } from '../format/result.js';
-import { type Canvas, LiveView } from './live-view.js';
-import { recordLine, type WatchRecord } from './record.js';
-import { Recording, replay } from './recording.js';
-import { checkReportPath, ReportWriter } from './report-writer.js';
-import { Sampler } from './sampler.js';
+import { systemClock } from '../async/clock.ts';
+import { onAbort } from '../async/on-abort.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { Interrupted } from '../errors.ts';
+import type { StreamColours } from '../format/colours.ts';
+import type { Result, Sink } from '../format/result.ts';
+import { type Canvas, LiveView } from './live-view.ts';
+import { recordLine, type WatchRecord } from './record.ts';
+import { Recording, replay } from './recording.ts';
+import { checkReportPath, ReportWriter } from './report-writer.ts';
+import { Sampler } from './sampler.ts';
 
 /** The part of the command context that `watch` uses. */
 export interface WatchContext {

@@ -1,13 +1,13 @@
-import type { ManagementApi } from '../api/management-api.js';
-import type { ClusterNode } from '../api/nodes.js';
-import type { Clock } from '../async/clock.js';
-import { hiddenVhosts } from '../checks/facts/missing-data.js';
-import type { Cluster, Node } from '../cluster/cluster.js';
-import { CliError, Interrupted, NotPermitted } from '../errors.js';
-import { unlessLocalFailure } from '../system/local-failure.js';
-import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.js';
-import { eventsBetween, mergeLastKnown, type WatchSample } from './events.js';
-import { queueGaps, statisticsGaps } from './gaps.js';
+import type { ManagementApi } from '../api/management-api.ts';
+import type { ClusterNode } from '../api/nodes.ts';
+import type { Clock } from '../async/clock.ts';
+import { hiddenVhosts } from '../checks/facts/missing-data.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
+import { CliError, Interrupted, NotPermitted } from '../errors.ts';
+import { unlessLocalFailure } from '../system/local-failure.ts';
+import { BackgroundRequest, describeProbeError, NodeProbe, nodesToWatch } from './background-requests.ts';
+import { eventsBetween, mergeLastKnown, type WatchSample } from './events.ts';
+import { queueGaps, statisticsGaps } from './gaps.ts';
 import {
   type AlarmRecord,
   type NodeRecord,
@@ -15,7 +15,7 @@ import {
   type QueuesRecord,
   rateNames,
   type WatchRecord,
-} from './record.js';
+} from './record.ts';
 import {
   alarmsOf,
   fetchLongestQueues,
@@ -24,7 +24,7 @@ import {
   nodeRecord,
   type Statistics,
   unknownNode,
-} from './requests.js';
+} from './requests.ts';
 
 export interface SamplerOptions {
   /** ms between two records. */

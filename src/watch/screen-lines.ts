@@ -1,12 +1,12 @@
 import wrapAnsi from 'wrap-ansi';
-import { queueName } from '../checks/finding.js';
-import { displayWidth } from '../format/prose.js';
-import { clockTime } from '../format/time-text.js';
-import { visible } from '../format/visible.js';
-import { type Detail, recordedDetails } from './inspector.js';
-import { clipLine, type Line, segment, type Tone } from './layout.js';
-import { ageNote, mainList } from './main-list.js';
-import { type EventRecord, needsAttention } from './record.js';
+import { queueName } from '../checks/finding.ts';
+import { displayWidth } from '../format/prose.ts';
+import { clockTime } from '../format/time-text.ts';
+import { visible } from '../format/visible.ts';
+import { type Detail, recordedDetails } from './inspector.ts';
+import { clipLine, type Line, segment, type Tone } from './layout.ts';
+import { ageNote, mainList } from './main-list.ts';
+import { type EventRecord, needsAttention } from './record.ts';
 import {
   type KeyContext,
   mainLists,
@@ -15,8 +15,8 @@ import {
   type ScreenSection,
   type ScreenState,
   type Subject,
-} from './screen-state.js';
-import { gapLines, gaugeLines, headLine, nodeLines, totalsLine } from './summary-lines.js';
+} from './screen-state.ts';
+import { gapLines, gaugeLines, headLine, nodeLines, totalsLine } from './summary-lines.ts';
 
 export interface Size {
   readonly columns: number;

@@ -1,6 +1,6 @@
-import { percentUsed } from './format-numbers.js';
-import type { Answer } from './inspector.js';
-import type { EventRecord, QueueRecord, QueueSort, WatchRecord } from './record.js';
+import { percentUsed } from './format-numbers.ts';
+import type { Answer } from './inspector.ts';
+import type { EventRecord, QueueRecord, QueueSort, WatchRecord } from './record.ts';
 
 /** Everything that the screen shows: the data and the user's view settings. */
 export interface ScreenState {

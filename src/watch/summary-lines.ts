@@ -1,8 +1,8 @@
-import { shorten } from '../format/prose.js';
-import { clockTime } from '../format/time-text.js';
-import { alarmLabel } from './events.js';
-import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './format-numbers.js';
-import { gapTexts } from './gaps.js';
+import { shorten } from '../format/prose.ts';
+import { clockTime } from '../format/time-text.ts';
+import { alarmLabel } from './events.ts';
+import { formatAge, formatAmount, formatBytes, formatPercent, formatRate, percentUsed } from './format-numbers.ts';
+import { gapTexts } from './gaps.ts';
 import {
   cell,
   clipLine,
@@ -15,9 +15,9 @@ import {
   sparkline,
   type Tone,
   titleLine,
-} from './layout.js';
-import type { NodeRecord, RateName, TotalsRecord, WatchRecord } from './record.js';
-import type { History, ScreenState } from './screen-state.js';
+} from './layout.ts';
+import type { NodeRecord, RateName, TotalsRecord, WatchRecord } from './record.ts';
+import type { History, ScreenState } from './screen-state.ts';
 
 /** Renders the header: cluster, status, answering node and time. */
 export function headLine({ record, now, view, replay }: ScreenState, columns: number): Line {

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { expect, it } from 'vitest';
-import { frame, session } from './fake-broker.js';
+import { frame, session } from './fake-broker.ts';
 
 const forced = { replyCode: 320, replyText: 'CONNECTION_FORCED', classId: 0, methodId: 0 };
 

@@ -2,17 +2,17 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { countQueue } from '../../src/amqp/count-queue.js';
-import { DumpFile } from '../../src/amqp/dump-file.js';
-import type { Message } from '../../src/amqp/message.js';
-import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.js';
-import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.js';
-import dumpMessages from '../../src/commands/dump-messages.js';
-import loadMessages from '../../src/commands/load-messages.js';
-import { type CliError, FileError } from '../../src/errors.js';
-import { administrator, fakeApi, runCommand } from '../commands/fakes.js';
+import { countQueue } from '../../src/amqp/count-queue.ts';
+import { DumpFile } from '../../src/amqp/dump-file.ts';
+import type { Message } from '../../src/amqp/message.ts';
+import { chooseEndpoint, openAmqp, parseAmqpUrl } from '../../src/amqp/open.ts';
+import type { AmqpSession, Delivery, PublishOutcome } from '../../src/amqp/session.ts';
+import dumpMessages from '../../src/commands/dump-messages.ts';
+import loadMessages from '../../src/commands/load-messages.ts';
+import { type CliError, FileError } from '../../src/errors.ts';
+import { administrator, fakeApi, runCommand } from '../commands/fakes.ts';
 
-vi.mock('../../src/amqp/open.js', async (original) => ({ ...(await original<object>()), openAmqp: vi.fn() }));
+vi.mock('../../src/amqp/open.ts', async (original) => ({ ...(await original<object>()), openAmqp: vi.fn() }));
 vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
 
 let steps: string[];

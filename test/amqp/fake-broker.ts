@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
-import { AmqpSession } from '../../src/amqp/session.js';
+import { AmqpSession } from '../../src/amqp/session.ts';
 
 const defs = createRequire(import.meta.resolve('amqplib'))('./lib/defs.js');
 export const frame = (name: string, channel: number, fields = {}): Buffer =>

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { AmqpSession } from '../../src/amqp/session.js';
+import { AmqpSession } from '../../src/amqp/session.ts';
 
 function long(content: Buffer | string): Buffer {
   const length = Buffer.alloc(4);

@@ -1,11 +1,11 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { findAmqp10Use, isFromAmqp10 } from '../../src/amqp/amqp10.js';
-import { LowMemory, MemoryGuard } from '../../src/amqp/memory-guard.js';
-import { isSameCluster } from '../../src/amqp/same-cluster.js';
-import { ApiRefused } from '../../src/api/errors.js';
-import { systemClock } from '../../src/async/clock.js';
-import { NotPermitted } from '../../src/errors.js';
-import { type Answers, fakeApi, type Seen } from '../commands/fakes.js';
+import { findAmqp10Use, isFromAmqp10 } from '../../src/amqp/amqp10.ts';
+import { LowMemory, MemoryGuard } from '../../src/amqp/memory-guard.ts';
+import { isSameCluster } from '../../src/amqp/same-cluster.ts';
+import { ApiRefused } from '../../src/api/errors.ts';
+import { systemClock } from '../../src/async/clock.ts';
+import { NotPermitted } from '../../src/errors.ts';
+import { type Answers, fakeApi, type Seen } from '../commands/fakes.ts';
 
 const mebibyte = 2 ** 20;
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { session } from './fake-broker.js';
+import { session } from './fake-broker.ts';
 
 it("accepts the broker's heartbeat, and ends if the broker falls silent", async () => {
   const agreed: number[] = [];

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { keepingLeases } from '../../src/amqp/keep-leases.js';
-import { openAmqp } from '../../src/amqp/open.js';
-import type { AmqpSession } from '../../src/amqp/session.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { type CliError, NotPermitted } from '../../src/errors.js';
+import { keepingLeases } from '../../src/amqp/keep-leases.ts';
+import { openAmqp } from '../../src/amqp/open.ts';
+import type { AmqpSession } from '../../src/amqp/session.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { type CliError, NotPermitted } from '../../src/errors.ts';
 
-vi.mock('../../src/amqp/open.js', () => ({ openAmqp: vi.fn() }));
+vi.mock('../../src/amqp/open.ts', () => ({ openAmqp: vi.fn() }));
 
 let steps: string[];
 let warnings: string[];

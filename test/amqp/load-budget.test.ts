@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { LoadBudget } from '../../src/amqp/load-budget.js';
+import { LoadBudget } from '../../src/amqp/load-budget.ts';
 
 vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { AccessRefused, ApiRefused, ApiUnavailable, LoginRefused, LoopbackOnly } from '../../src/api/errors.js';
-import { path } from '../../src/api/management-api.js';
-import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../src/errors.js';
-import { api, failure, serve } from './servers.js';
+import { AccessRefused, ApiRefused, ApiUnavailable, LoginRefused, LoopbackOnly } from '../../src/api/errors.ts';
+import { path } from '../../src/api/management-api.ts';
+import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../src/errors.ts';
+import { api, failure, serve } from './servers.ts';
 
 const page = '<!DOCTYPE html>\n<html><head><title>nginx</title></head></html>';
 const jsonType = { 'content-type': 'application/json' };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { openApi } from '../../src/api/client.js';
-import { path } from '../../src/api/management-api.js';
-import { ConfigError, NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.js';
+import { openApi } from '../../src/api/client.ts';
+import { path } from '../../src/api/management-api.ts';
+import { ConfigError, NotOverHttp, NotPermitted } from '../../src/errors.ts';
+import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.ts';
 
 describe('client', () => {
   test('requests below the prefix and /api/, and encodes path parameters and queries', async () => {

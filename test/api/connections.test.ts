@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { closeClientConnection } from '../../src/api/connections.js';
-import { ApiRefused } from '../../src/api/errors.js';
-import { addMember } from '../../src/api/queues.js';
-import { api, failure, json, serve } from './servers.js';
+import { closeClientConnection } from '../../src/api/connections.ts';
+import { ApiRefused } from '../../src/api/errors.ts';
+import { addMember } from '../../src/api/queues.ts';
+import { api, failure, json, serve } from './servers.ts';
 
 describe('over HTTP', () => {
   test('sends the reason for closing a connection', async () => {

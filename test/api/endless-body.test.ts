@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { Interrupted } from '../../src/errors.js';
-import { api, failure, serveRaw } from './servers.js';
-import { Tunnel } from './tunnel.js';
+import { path } from '../../src/api/management-api.ts';
+import { Interrupted } from '../../src/errors.ts';
+import { api, failure, serveRaw } from './servers.ts';
+import { Tunnel } from './tunnel.ts';
 
 // A body without a length is complete only if the server closes the connection.
 

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { Interrupted, TimedOut } from '../../src/errors.js';
-import { api, failure, json, serve, serveRaw } from './servers.js';
+import { path } from '../../src/api/management-api.ts';
+import { Interrupted, TimedOut } from '../../src/errors.ts';
+import { api, failure, json, serve, serveRaw } from './servers.ts';
 
 const head = (...headers: string[]) =>
   ['HTTP/1.1 200 OK', 'content-type: application/json', ...headers, '', ''].join('\r\n');

@@ -1,18 +1,18 @@
 // A broker that leaves out a field, as 4.4 did with the password hash, must not get a default back.
 
 import { expect, it } from 'vitest';
-import type { Fields } from '../../src/api/definitions.js';
-import { connectionLimit } from '../../src/api/limits.js';
-import { exchangeBody, queueBody } from '../../src/api/topology.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { changeVhost } from '../../src/cluster/vhosts.js';
-import { planPolicyUpdates } from '../../src/definitions/policy-updates.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { readDefinitions } from '../../src/operations/move-vhost/definitions.js';
-import { addBinding } from '../../src/runs/vhosts/bindings.js';
-import { borrowPermissions, saveAccess } from '../../src/runs/vhosts/permissions.js';
-import type { VhostRun } from '../../src/runs/vhosts/vhost-run.js';
-import { fakeApi, requests, type Seen } from '../commands/fakes.js';
+import type { Fields } from '../../src/api/definitions.ts';
+import { connectionLimit } from '../../src/api/limits.ts';
+import { exchangeBody, queueBody } from '../../src/api/topology.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { changeVhost } from '../../src/cluster/vhosts.ts';
+import { planPolicyUpdates } from '../../src/definitions/policy-updates.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { readDefinitions } from '../../src/operations/move-vhost/definitions.ts';
+import { addBinding } from '../../src/runs/vhosts/bindings.ts';
+import { borrowPermissions, saveAccess } from '../../src/runs/vhosts/permissions.ts';
+import type { VhostRun } from '../../src/runs/vhosts/vhost-run.ts';
+import { fakeApi, requests, type Seen } from '../commands/fakes.ts';
 
 const lasting = { durable: true, auto_delete: false, arguments: {} };
 const whole = {

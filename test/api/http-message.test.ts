@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { decompressBody, readText } from '../../src/api/http-message.js';
+import { decompressBody, readText } from '../../src/api/http-message.ts';
 
 function textOf(bytes: Uint8Array): Promise<string> {
   const body = Readable.from([bytes]);

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { describe, expect, test } from 'vitest';
-import { streamJsonArray } from '../../src/api/json-stream.js';
-import { path } from '../../src/api/management-api.js';
-import { prefetchOrEmpty } from '../../src/api/refusals.js';
-import { streamItems } from '../../src/api/shapes.js';
-import { collectItems, prefetchFirstBatch } from '../../src/async/items.js';
-import { NotFound, Unavailable } from '../../src/errors.js';
-import { api, json, serve } from './servers.js';
+import { streamJsonArray } from '../../src/api/json-stream.ts';
+import { path } from '../../src/api/management-api.ts';
+import { prefetchOrEmpty } from '../../src/api/refusals.ts';
+import { streamItems } from '../../src/api/shapes.ts';
+import { collectItems, prefetchFirstBatch } from '../../src/async/items.ts';
+import { NotFound, Unavailable } from '../../src/errors.ts';
+import { api, json, serve } from './servers.ts';
 
 const faults = {
   notJson: (text: string) => new Error(`not JSON: ${text}`),

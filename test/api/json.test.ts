@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { JsonFloat, parseJson, printJson } from '../../src/api/json.js';
+import { JsonFloat, parseJson, printJson } from '../../src/api/json.ts';
 
 describe('parseJson', () => {
   test.each<[string, unknown]>([

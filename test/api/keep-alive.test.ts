@@ -1,11 +1,11 @@
 import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { maxConnections } from '../../src/api/transport.js';
-import { Interrupted } from '../../src/errors.js';
-import { api, failure, serve, serveRaw } from './servers.js';
-import { Tunnel } from './tunnel.js';
+import { path } from '../../src/api/management-api.ts';
+import { maxConnections } from '../../src/api/transport.ts';
+import { Interrupted } from '../../src/errors.ts';
+import { api, failure, serve, serveRaw } from './servers.ts';
+import { Tunnel } from './tunnel.ts';
 
 test('closes an idle connection before the keep-alive timeout of the server', async () => {
   const { port, connections } = await serve((_, response) => {

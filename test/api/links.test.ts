@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { formatLastChanged } from '../../src/api/links.js';
+import { formatLastChanged } from '../../src/api/links.ts';
 
 test.each([
   ['2026-11-28 4:28:22', '2026-11-28 04:28:22'],

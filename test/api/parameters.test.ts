@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../src/api/parameters.js';
-import { Unavailable } from '../../src/errors.js';
-import { fakeApi, type Seen } from '../commands/fakes.js';
+import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../src/api/parameters.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { fakeApi, type Seen } from '../commands/fakes.ts';
 
 it('reads the value, or undefined if the parameter is missing', async () => {
   const api = fakeApi({ 'GET global-parameters/there': { name: 'there', value: { a: 1 } } });

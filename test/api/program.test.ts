@@ -11,13 +11,13 @@ import { createServer as createTlsServer } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { stringify } from 'smol-toml';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { programArgv } from '../helpers/program.js';
-import { skipWithout } from '../helpers/skipping.js';
-import { outlastsTest } from '../helpers/time-limits.js';
-import { noSshd, Scratch } from '../ssh/sshd.js';
-import { Authority } from './certificates.js';
-import { proxy } from './proxy-server.js';
-import { bodyOf, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.js';
+import { programArgv } from '../helpers/program.ts';
+import { skipWithout } from '../helpers/skipping.ts';
+import { outlastsTest } from '../helpers/time-limits.ts';
+import { noSshd, Scratch } from '../ssh/sshd.ts';
+import { Authority } from './certificates.ts';
+import { proxy } from './proxy-server.ts';
+import { bodyOf, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.ts';
 
 beforeEach((context) => skipWithout(context, 'openssl'));
 

@@ -1,12 +1,12 @@
 import { afterAll, expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { parseProxy } from '../../src/api/proxy.js';
-import { run } from '../cli/world.js';
+import { path } from '../../src/api/management-api.ts';
+import { parseProxy } from '../../src/api/proxy.ts';
+import { run } from '../cli/world.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { Authority } from './certificates.js';
-import { proxy } from './proxy-server.js';
-import { api, failure, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { Authority } from './certificates.ts';
+import { proxy } from './proxy-server.ts';
+import { api, failure, json, noSecretIn, password, serve, serveRaw, serveSecurely } from './servers.ts';
 
 const authority = new Authority();
 const good = authority.issue('good', 'DNS:mq1.internal');

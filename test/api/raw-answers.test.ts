@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { TimedOut } from '../../src/errors.js';
-import { api, failure, serveRaw } from './servers.js';
+import { path } from '../../src/api/management-api.ts';
+import { TimedOut } from '../../src/errors.ts';
+import { api, failure, serveRaw } from './servers.ts';
 
 const ok = 'HTTP/1.1 200 OK\r\n';
 const chunked = `${ok}Transfer-Encoding: chunked\r\n\r\n`;

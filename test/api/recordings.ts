@@ -1,7 +1,7 @@
 // What each version of RabbitMQ really answers to a table of requests. test/hosts/recorded-answers.test.ts records it.
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { compareVersions } from '../../src/versions/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
 
 export interface RecordedAnswer {
   readonly status: number;

@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { consumerItems } from '../../src/api/connections.js';
-import { exportDefinitions } from '../../src/api/definitions.js';
-import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
-import { listFeatureFlags } from '../../src/api/feature-flags.js';
-import { checkAlarms } from '../../src/api/health.js';
-import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
-import { getNodeWithMemory, listNodes } from '../../src/api/nodes.js';
-import { getOverview, putClusterName } from '../../src/api/overview.js';
-import * as permissions from '../../src/api/permissions.js';
-import * as policies from '../../src/api/policies.js';
-import { listQueues } from '../../src/api/queues.js';
-import * as users from '../../src/api/users.js';
-import * as vhosts from '../../src/api/vhosts.js';
-import { collectItems } from '../../src/async/items.js';
-import { NotFound, TimedOut } from '../../src/errors.js';
-import { itemsByRequest } from '../helpers/items-by-request.js';
+import { consumerItems } from '../../src/api/connections.ts';
+import { exportDefinitions } from '../../src/api/definitions.ts';
+import { ApiRefused, ApiUnavailable } from '../../src/api/errors.ts';
+import { listFeatureFlags } from '../../src/api/feature-flags.ts';
+import { checkAlarms } from '../../src/api/health.ts';
+import type { ManagementApi, RequestOptions } from '../../src/api/management-api.ts';
+import { getNodeWithMemory, listNodes } from '../../src/api/nodes.ts';
+import { getOverview, putClusterName } from '../../src/api/overview.ts';
+import * as permissions from '../../src/api/permissions.ts';
+import * as policies from '../../src/api/policies.ts';
+import { listQueues } from '../../src/api/queues.ts';
+import * as users from '../../src/api/users.ts';
+import * as vhosts from '../../src/api/vhosts.ts';
+import { collectItems } from '../../src/async/items.ts';
+import { NotFound, TimedOut } from '../../src/errors.ts';
+import { itemsByRequest } from '../helpers/items-by-request.ts';
 
 type Seen = [method: string, path: string, options?: RequestOptions | undefined];
 

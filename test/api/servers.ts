@@ -3,11 +3,11 @@ import { createServer as createSecureServer, type ServerOptions } from 'node:htt
 import { type AddressInfo, createServer as createRawServer, type Server as RawServer, type Socket } from 'node:net';
 import { inspect } from 'node:util';
 import { afterEach, expect } from 'vitest';
-import type { ApiSettings } from '../../src/api/api-settings.js';
-import { openApi } from '../../src/api/client.js';
-import type { ManagementApi } from '../../src/api/management-api.js';
+import type { ApiSettings } from '../../src/api/api-settings.ts';
+import { openApi } from '../../src/api/client.ts';
+import type { ManagementApi } from '../../src/api/management-api.ts';
 // Loads undici now, so that no test measures the time of loading it.
-import '../../src/api/transport.js';
+import '../../src/api/transport.ts';
 
 export const password = 'sec-ret/Pass=word';
 const encoded = Buffer.from(`ops:${password}`).toString('base64');

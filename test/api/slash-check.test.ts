@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { path } from '../../src/api/management-api.js';
-import { SlashCheckedApi } from '../../src/api/slash-check.js';
-import { collectItems } from '../../src/async/items.js';
-import { NotFound } from '../../src/errors.js';
-import { type Answers, fakeApi, requests, type Seen } from '../commands/fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { path } from '../../src/api/management-api.ts';
+import { SlashCheckedApi } from '../../src/api/slash-check.ts';
+import { collectItems } from '../../src/async/items.ts';
+import { NotFound } from '../../src/errors.ts';
+import { type Answers, fakeApi, requests, type Seen } from '../commands/fakes.ts';
 
 const test = 'GET whoami%2F';
 const decoding = { [test]: { name: 'ops', tags: [] } };

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { createGzip, gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { NotPermitted, TimedOut } from '../../src/errors.js';
-import { api, failure, json, serve, serveRaw } from './servers.js';
+import { path } from '../../src/api/management-api.ts';
+import { NotPermitted, TimedOut } from '../../src/errors.ts';
+import { api, failure, json, serve, serveRaw } from './servers.ts';
 
 const megabyte = 1_000_000;
 const piece = Buffer.alloc(100_000, '{"name":"a \\"queue\\"}"}\n,');

@@ -1,12 +1,12 @@
 import type { readFile } from 'node:fs/promises';
 import { afterAll, expect, test, vi } from 'vitest';
-import { path } from '../../src/api/management-api.js';
+import { path } from '../../src/api/management-api.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { outlastsTest } from '../helpers/time-limits.js';
-import { Authority } from './certificates.js';
-import { api, failure, serveRaw } from './servers.js';
-import { Tunnel } from './tunnel.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { outlastsTest } from '../helpers/time-limits.ts';
+import { Authority } from './certificates.ts';
+import { api, failure, serveRaw } from './servers.ts';
+import { Tunnel } from './tunnel.ts';
 
 // Simulates a slow disk: an NFS home, or a busy machine.
 vi.mock('node:fs/promises', async (original) => {

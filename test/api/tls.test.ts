@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { ConfigError } from '../../src/errors.js';
+import { path } from '../../src/api/management-api.ts';
+import { ConfigError } from '../../src/errors.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { savedForms } from '../helpers/saved-text.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { Authority } from './certificates.js';
-import { api, failure, json, serve, serveRaw, serveSecurely } from './servers.js';
-import { Tunnel } from './tunnel.js';
+import { savedForms } from '../helpers/saved-text.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { Authority } from './certificates.ts';
+import { api, failure, json, serve, serveRaw, serveSecurely } from './servers.ts';
+import { Tunnel } from './tunnel.ts';
 
 const authority = new Authority();
 const stranger = new Authority();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.js';
+import { path } from '../../src/api/management-api.ts';
+import { api, bodyOf, failure, json, noSecretIn, password, serve } from './servers.ts';
 
 /** A server that accepts one token, which the test can change. Any other token gets RabbitMQ's 401. */
 async function brokerWith(taken: { token: string }) {

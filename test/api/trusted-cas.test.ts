@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { trustedCas } from '../../src/api/trusted-cas.js';
+import { trustedCas } from '../../src/api/trusted-cas.ts';
 
 const pem = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----';
 vi.mock('node:tls', () => ({ getCACertificates: () => [pem] }));

@@ -1,14 +1,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { afterAll, expect, test } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { NotPermitted } from '../../src/errors.js';
+import { path } from '../../src/api/management-api.ts';
+import { NotPermitted } from '../../src/errors.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { outlastsTest } from '../helpers/time-limits.js';
-import { Authority } from './certificates.js';
-import { api, bodyOf, failure, json, serve, serveRaw, serveSecurely } from './servers.js';
-import { Tunnel } from './tunnel.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { outlastsTest } from '../helpers/time-limits.ts';
+import { Authority } from './certificates.ts';
+import { api, bodyOf, failure, json, serve, serveRaw, serveSecurely } from './servers.ts';
+import { Tunnel } from './tunnel.ts';
 
 const authority = new Authority();
 const certificate = authority.issue('mq1', 'DNS:mq1');

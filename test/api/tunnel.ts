@@ -8,7 +8,11 @@ export class Tunnel {
   sent = 0;
   received = 0;
 
-  constructor(readonly port: number) {}
+  readonly port: number;
+
+  constructor(port: number) {
+    this.port = port;
+  }
 
   readonly connect = async (host: string, port: number): Promise<Duplex> => {
     this.opened.push(`${host}:${port}`);

@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { AccessRefused, LoginRefused, TagNeeded } from '../../src/api/errors.js';
-import { type Method, type Path, path } from '../../src/api/management-api.js';
-import { getGlobalParameter } from '../../src/api/parameters.js';
-import { isMissingRoute } from '../../src/api/refusals.js';
-import { getCurrentUser, getUser } from '../../src/api/users.js';
-import { collectItems } from '../../src/async/items.js';
-import { tellingForbiddenFromMissing } from '../../src/cluster/forbidden-or-missing.js';
-import { changeVhost } from '../../src/cluster/vhosts.js';
-import changePassword from '../../src/commands/change_password.js';
-import publishMessage from '../../src/commands/publish_message.js';
-import setUserTags from '../../src/commands/set_user_tags.js';
-import { NotFound } from '../../src/errors.js';
-import { runCommand } from '../commands/fakes.js';
-import { logins, passwordHash, recordedVersions, recordingOf } from './recordings.js';
-import { api, bodyOf, failure, json, serve } from './servers.js';
+import { AccessRefused, LoginRefused, TagNeeded } from '../../src/api/errors.ts';
+import { type Method, type Path, path } from '../../src/api/management-api.ts';
+import { getGlobalParameter } from '../../src/api/parameters.ts';
+import { isMissingRoute } from '../../src/api/refusals.ts';
+import { getCurrentUser, getUser } from '../../src/api/users.ts';
+import { collectItems } from '../../src/async/items.ts';
+import { tellingForbiddenFromMissing } from '../../src/cluster/forbidden-or-missing.ts';
+import { changeVhost } from '../../src/cluster/vhosts.ts';
+import changePassword from '../../src/commands/change_password.ts';
+import publishMessage from '../../src/commands/publish_message.ts';
+import setUserTags from '../../src/commands/set_user_tags.ts';
+import { NotFound } from '../../src/errors.ts';
+import { runCommand } from '../commands/fakes.ts';
+import { logins, passwordHash, recordedVersions, recordingOf } from './recordings.ts';
+import { api, bodyOf, failure, json, serve } from './servers.ts';
 
 describe.each(recordedVersions)('the recorded answers of RabbitMQ %s', (version) => {
   const recording = recordingOf(version);

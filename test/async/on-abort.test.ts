@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { expect, it } from 'vitest';
-import { onAbort } from '../../src/async/on-abort.js';
-import { CommandLimits } from '../../src/ssh/limits.js';
+import { onAbort } from '../../src/async/on-abort.ts';
+import { CommandLimits } from '../../src/ssh/limits.ts';
 
 it('one signal aborts hundreds of commands without a warning from Node', async () => {
   const controller = new AbortController();

@@ -1,6 +1,6 @@
 import { setImmediate as tick } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { mapSideBySide } from '../../src/async/side-by-side.js';
+import { mapSideBySide } from '../../src/async/side-by-side.ts';
 
 it('after a failure, awaits the running items and starts no other', async () => {
   const ended: number[] = [];

@@ -1,6 +1,6 @@
 import { connect } from 'amqplib';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
 
 /** Opens `count` AMQP connections with one channel each, spread over the nodes. Returns a function that closes them. */
 export async function openConnections(lab: Lab, count: number): Promise<() => Promise<void>> {

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import { root } from '../surface/source-imports.js';
-import { type Candidate, here } from './measure.js';
+import { run } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import { root } from '../surface/source-imports.ts';
+import { type Candidate, here } from './measure.ts';
 
 /**
  * The lower bound: each bare runtime requests the users on a new socket and does not parse the response.

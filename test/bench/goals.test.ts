@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import { hasGoal, tableOfGoals } from './goals.js';
-import { longTableRow } from './long-table.js';
-import type { Programs } from './programs.js';
-import { fixedRows, restartRow, rowsWithQueues } from './rows.js';
-import { sideBySide } from './side-by-side.js';
+import type { Lab } from '../lab/lab.ts';
+import { hasGoal, tableOfGoals } from './goals.ts';
+import { longTableRow } from './long-table.ts';
+import type { Programs } from './programs.ts';
+import { fixedRows, restartRow, rowsWithQueues } from './rows.ts';
+import { sideBySide } from './side-by-side.ts';
 
 it('the rows of the benchmark measure every goal', async () => {
   const takes = (ms: number) => async () => ({ wall: ms, processor: ms, peak: 0 });

@@ -1,5 +1,5 @@
-import type { Measure } from './measure.js';
-import type { Measured } from './side-by-side.js';
+import type { Measure } from './measure.ts';
+import type { Measured } from './side-by-side.ts';
 
 interface Goal {
   /** The name of a row, and two of its candidates. */

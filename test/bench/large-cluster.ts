@@ -7,10 +7,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { root } from '../surface/source-imports.js';
-import { here } from './measure.js';
-import { sideBySide } from './side-by-side.js';
-import { tableOf } from './table.js';
+import { root } from '../surface/source-imports.ts';
+import { here } from './measure.ts';
+import { sideBySide } from './side-by-side.ts';
+import { tableOf } from './table.ts';
 
 const { values } = parseArgs({ options: { baseline: { type: 'string' }, rounds: { type: 'string', default: '3' } } });
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-bench-'));

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { quoteWords } from '../../src/text/quote.js';
-import type { Programs } from './programs.js';
-import type { Row } from './side-by-side.js';
+import { quoteWords } from '../../src/text/quote.ts';
+import type { Programs } from './programs.ts';
+import type { Row } from './side-by-side.ts';
 
 /** Compares a terminal with a pipe. Only rabbitctl's own work differs, so `url` is that of `serveQueues`. */
 export function longTableRow(programs: Programs, url: string): Row {

@@ -8,21 +8,21 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { run } from '../lab/child-process.js';
-import { findLab, upLab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { root } from '../surface/source-imports.js';
-import { openConnections } from './connections.js';
-import { floorOf } from './floor.js';
-import { hasGoal, tableOfGoals } from './goals.js';
-import { longTableRow, serveQueues } from './long-table.js';
-import { prepareHost } from './measure.js';
-import { Programs } from './programs.js';
-import { fillWithQueues, withReplicatedQueues } from './queues.js';
-import { fixedRows, restartRow, rowsWithConnections, rowsWithQueues } from './rows.js';
-import { measureScale } from './scale/measure-scale.js';
-import { type Measured, type Row, sideBySide } from './side-by-side.js';
-import { machine, tableOf } from './table.js';
+import { run } from '../lab/child-process.ts';
+import { findLab, upLab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { root } from '../surface/source-imports.ts';
+import { openConnections } from './connections.ts';
+import { floorOf } from './floor.ts';
+import { hasGoal, tableOfGoals } from './goals.ts';
+import { longTableRow, serveQueues } from './long-table.ts';
+import { prepareHost } from './measure.ts';
+import { Programs } from './programs.ts';
+import { fillWithQueues, withReplicatedQueues } from './queues.ts';
+import { fixedRows, restartRow, rowsWithConnections, rowsWithQueues } from './rows.ts';
+import { measureScale } from './scale/measure-scale.ts';
+import { type Measured, type Row, sideBySide } from './side-by-side.ts';
+import { machine, tableOf } from './table.ts';
 
 const { values } = parseArgs({
   options: {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { type Finished, tryRun } from '../lab/child-process.js';
-import type { LabHost } from '../lab/lab-host.js';
+import { type Finished, tryRun } from '../lab/child-process.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** Wall and CPU time in ms, and peak memory in MiB. The last two are NaN if the candidate is not a separate process. */
 export interface Measure {

@@ -4,11 +4,11 @@
 import { appendFileSync, readFileSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { programArgv } from '../helpers/program.js';
-import { MessageScene } from '../hosts/message-files/scene.js';
-import { localEnvironment } from '../hosts/operator.js';
-import { findLab, upLab } from '../lab/lab.js';
-import { type Candidate, here } from './measure.js';
+import { programArgv } from '../helpers/program.ts';
+import { MessageScene } from '../hosts/message-files/scene.ts';
+import { localEnvironment } from '../hosts/operator.ts';
+import { findLab, upLab } from '../lab/lab.ts';
+import { type Candidate, here } from './measure.ts';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;
 const { values } = parseArgs({

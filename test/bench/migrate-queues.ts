@@ -1,11 +1,11 @@
 // npm run bench:migrate: the speed of migrate-queues against a bare shovel, and the window for many full queues.
 // `-- --hosts 1 --messages 2000 --queues 3 --length 100` for a short run. Needs an otherwise idle machine.
 import { parseArgs } from 'node:util';
-import type { Queue } from '../../src/api/queues.js';
-import { localUri } from '../../src/runs/migration/move.js';
-import { enablePlugins, Scene } from '../hosts/migration/scene.js';
-import { findLab, upLab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { localUri } from '../../src/runs/migration/move.ts';
+import { enablePlugins, Scene } from '../hosts/migration/scene.ts';
+import { findLab, upLab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;
 const { values } = parseArgs({

@@ -2,13 +2,13 @@
 // `-- --times 0` omits the longest move. Needs an otherwise idle machine.
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { programArgv } from '../helpers/program.js';
-import { Broker } from '../hosts/move-vhost/broker.js';
-import { localEnvironment, Operator } from '../hosts/operator.js';
-import { run } from '../lab/child-process.js';
-import { findLab, upLab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { here } from './measure.js';
+import { programArgv } from '../helpers/program.ts';
+import { Broker } from '../hosts/move-vhost/broker.ts';
+import { localEnvironment, Operator } from '../hosts/operator.ts';
+import { run } from '../lab/child-process.ts';
+import { findLab, upLab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { here } from './measure.ts';
 
 const option = (value: string) => ({ type: 'string', default: value }) as const;
 const { values } = parseArgs({ options: { messages: option('100000'), times: option('10') } });

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Lab } from '../lab/lab.js';
-import { root } from '../surface/source-imports.js';
-import { answerTo } from './floor.js';
-import { type Candidate, here, onHost } from './measure.js';
+import type { Lab } from '../lab/lab.ts';
+import { root } from '../surface/source-imports.ts';
+import { answerTo } from './floor.ts';
+import { type Candidate, here, onHost } from './measure.ts';
 
 export type Argv = readonly string[];
 

@@ -1,5 +1,5 @@
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
 
 /** Adds classic queues (`bench-000001` …) until there are `count`. RabbitMQ chooses their nodes. */
 export async function fillWithQueues(lab: Lab, count: number): Promise<void> {

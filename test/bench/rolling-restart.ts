@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findLab, upLab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { here } from './measure.js';
-import { Programs } from './programs.js';
-import { withReplicatedQueues } from './queues.js';
-import { restartRow } from './rows.js';
-import { sideBySide } from './side-by-side.js';
-import { machine } from './table.js';
+import { findLab, upLab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { here } from './measure.ts';
+import { Programs } from './programs.ts';
+import { withReplicatedQueues } from './queues.ts';
+import { restartRow } from './rows.ts';
+import { sideBySide } from './side-by-side.ts';
+import { machine } from './table.ts';
 
 const { values } = parseArgs({
   options: {

@@ -1,7 +1,7 @@
-import type { Lab } from '../lab/lab.js';
-import type { Candidate } from './measure.js';
-import type { Programs } from './programs.js';
-import type { Row } from './side-by-side.js';
+import type { Lab } from '../lab/lab.ts';
+import type { Candidate } from './measure.ts';
+import type { Programs } from './programs.ts';
+import type { Row } from './side-by-side.ts';
 
 /** Rows that do not depend on the cluster's contents. */
 export function fixedRows(programs: Programs, lab: Lab, floor: Readonly<Record<string, Candidate>>): readonly Row[] {

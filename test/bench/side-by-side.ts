@@ -1,4 +1,4 @@
-import type { Candidate, Measure } from './measure.js';
+import type { Candidate, Measure } from './measure.ts';
 
 export interface Row {
   readonly name: string;

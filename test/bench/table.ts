@@ -1,6 +1,6 @@
 import { cpus, loadavg, totalmem } from 'node:os';
-import type { Lab } from '../lab/lab.js';
-import type { Measured } from './side-by-side.js';
+import type { Lab } from '../lab/lab.ts';
+import type { Measured } from './side-by-side.ts';
 
 /** Describes the benchmark setup in one line. */
 export function machine(lab: Lab): string {

@@ -4,10 +4,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { connect } from 'amqplib';
-import { Operator } from '../hosts/operator.js';
-import { findLab, upLab } from '../lab/lab.js';
-import { offerLaterRelease, planTrial } from '../upgrade-hosts/trial-node.js';
-import { fillWithQueues } from './queues.js';
+import { Operator } from '../hosts/operator.ts';
+import { findLab, upLab } from '../lab/lab.ts';
+import { offerLaterRelease, planTrial } from '../upgrade-hosts/trial-node.ts';
+import { fillWithQueues } from './queues.ts';
 
 const { values } = parseArgs({
   options: {

@@ -1,7 +1,7 @@
 import { setImmediate as tick } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { changeMatches } from '../../src/changes/change-matches.js';
-import { DataError } from '../../src/errors.js';
+import { changeMatches } from '../../src/changes/change-matches.ts';
+import { DataError } from '../../src/errors.ts';
 
 it('counts the changes that were under way at an error, and starts no more', async () => {
   const matches = [...'abcdefghijkl'].map((shown) => ({

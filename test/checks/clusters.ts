@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ApiRefused } from '../../src/api/errors.js';
-import type { HealthFinding, Thresholds } from '../../src/checks/finding.js';
-import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { resolveThreshold, thresholdNames } from '../../src/config/health-thresholds.js';
-import { CheckFailed, type CliError, NotFound } from '../../src/errors.js';
-import type { HealthReport } from '../../src/health/report.js';
-import { type HealthOptions, takeHealth } from '../../src/health/take-health.js';
-import { withTool } from '../cluster/with-tool.js';
-import { type Answers, administrator, fakeApi } from '../commands/fakes.js';
+import { ApiRefused } from '../../src/api/errors.ts';
+import type { HealthFinding, Thresholds } from '../../src/checks/finding.ts';
+import type { Cluster, Node } from '../../src/cluster/cluster.ts';
+import { resolveThreshold, thresholdNames } from '../../src/config/health-thresholds.ts';
+import { CheckFailed, type CliError, NotFound } from '../../src/errors.ts';
+import type { HealthReport } from '../../src/health/report.ts';
+import { type HealthOptions, takeHealth } from '../../src/health/take-health.ts';
+import { withTool } from '../cluster/with-tool.ts';
+import { type Answers, administrator, fakeApi } from '../commands/fakes.ts';
 
 export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 

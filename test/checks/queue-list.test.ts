@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { queueSubjects } from '../../src/checks/finding.js';
-import { joinQueues } from '../../src/checks/queue-list.js';
-import { seeded, textOf } from '../helpers/properties.js';
+import { queueSubjects } from '../../src/checks/finding.ts';
+import { joinQueues } from '../../src/checks/queue-list.ts';
+import { seeded, textOf } from '../helpers/properties.ts';
 
 const named = (names: readonly string[], facts = {}) => names.map((name) => ({ vhost: 'shop', name, ...facts }));
 

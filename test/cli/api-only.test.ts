@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { NodeToolCommand } from '../../src/cli/base-command.js';
-import { isCaption } from '../../src/cli/help/help.js';
-import { commands } from '../surface/snapshot.js';
-import { broker } from './broker.js';
-import { commandLinesIn } from './example-words.js';
-import { nodeTool } from './own-tool.js';
-import { run } from './world.js';
+import { NodeToolCommand } from '../../src/cli/base-command.ts';
+import { isCaption } from '../../src/cli/help/help.ts';
+import { commands } from '../surface/snapshot.ts';
+import { broker } from './broker.ts';
+import { commandLinesIn } from './example-words.ts';
+import { nodeTool } from './own-tool.ts';
+import { run } from './world.ts';
 
 // test/hosts/every-tag.test.ts tests HTTP access for each tag. These commands never need a tag.
 it.each(commands.filter(({ definition }) => definition.prototype instanceof NodeToolCommand))(

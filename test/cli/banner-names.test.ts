@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { broker } from './broker.js';
-import { run } from './world.js';
+import { broker } from './broker.ts';
+import { run } from './world.ts';
 
 it.each([
   ['a\x1b[2Jb', 'a\\e[2Jb'],

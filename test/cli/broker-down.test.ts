@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { twoOwnTools } from './own-tool.js';
-import { run } from './world.js';
+import { twoOwnTools } from './own-tool.ts';
+import { run } from './world.ts';
 
 describe('a broker that is down', () => {
   const down = {

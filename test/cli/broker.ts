@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
-import { newestAnswer } from '../api/recordings.js';
-import { bodyOf, json, type Serving, serve } from '../api/servers.js';
+import { newestAnswer } from '../api/recordings.ts';
+import { bodyOf, json, type Serving, serve } from '../api/servers.ts';
 
 export interface Seen {
   readonly method: string;

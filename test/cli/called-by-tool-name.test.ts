@@ -2,14 +2,14 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { commandsOfTool, toolsWithCommand } from '../../src/cli/parsing/command-table.js';
-import { invokedTool, type Tool, tools } from '../../src/cli/process/program.js';
-import { inventory } from '../surface/inventory.js';
-import { broker } from './broker.js';
-import { builtTool } from './built-tool.js';
-import { nodeTool } from './own-tool.js';
-import { ended, runTool, start } from './run-tool.js';
-import { table } from './world.js';
+import { commandsOfTool, toolsWithCommand } from '../../src/cli/parsing/command-table.ts';
+import { invokedTool, type Tool, tools } from '../../src/cli/process/program.ts';
+import { inventory } from '../surface/inventory.ts';
+import { broker } from './broker.ts';
+import { builtTool } from './built-tool.ts';
+import { nodeTool } from './own-tool.ts';
+import { ended, runTool, start } from './run-tool.ts';
+import { table } from './world.ts';
 
 let tool = '';
 beforeAll(async () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { table } from './world.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { table } from './world.ts';
 
 const rows: readonly (readonly [string, string | undefined, string])[] = [
   // input · command · remaining arguments

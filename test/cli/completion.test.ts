@@ -2,10 +2,10 @@ import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import completion from '../../src/commands/completion.js';
-import { json } from '../api/servers.js';
-import { broker } from './broker.js';
-import { type Ran, run } from './world.js';
+import completion from '../../src/commands/completion.ts';
+import { json } from '../api/servers.ts';
+import { broker } from './broker.ts';
+import { type Ran, run } from './world.ts';
 
 const breaks = ' \t\n"\'@><=;|&(:';
 

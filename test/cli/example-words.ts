@@ -1,4 +1,4 @@
-import { splitBashLine } from '../../src/cli/completion/run-completion.js';
+import { splitBashLine } from '../../src/cli/completion/run-completion.ts';
 
 /** Extracts the arguments of each `rabbitctl` in a shell line: after pipes, in `<(…)` and `"$(…)"`, before `>`. */
 export function commandLinesIn(example: string): readonly (readonly string[])[] {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { NodeToolCommand } from '../../src/cli/base-command.js';
-import { isCaption } from '../../src/cli/help/help.js';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { instanceOf } from '../commands/fakes.js';
-import { commands, table } from '../surface/snapshot.js';
-import { commandLinesIn } from './example-words.js';
+import { NodeToolCommand } from '../../src/cli/base-command.ts';
+import { isCaption } from '../../src/cli/help/help.ts';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { instanceOf } from '../commands/fakes.ts';
+import { commands, table } from '../surface/snapshot.ts';
+import { commandLinesIn } from './example-words.ts';
 
 describe.each(commands)('$name', ({ definition }) => {
   it.each(definition.examples.filter((line) => !isCaption(line)))('%s', async (example) => {

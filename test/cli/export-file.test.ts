@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, expect, test, vi } from 'vitest';
-import { redirectToFile, writeFileAtomically } from '../../src/definitions/definitions-file.js';
-import type { Sink } from '../../src/format/result.js';
+import { redirectToFile, writeFileAtomically } from '../../src/definitions/definitions-file.ts';
+import type { Sink } from '../../src/format/result.ts';
 
 /** Simulates a disk that creates files slowly. */
 vi.mock('node:fs', async (original) => {

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { exitCodeExceptions, firstCommands, sectionNames } from '../../src/cli/declaration/topics.js';
-import { RabbitHelp } from '../../src/cli/help/help.js';
-import { commandsOfTool, findCommand } from '../../src/cli/parsing/command-table.js';
-import { withTargetHint } from '../../src/cli/printing/failure.js';
-import { tools } from '../../src/cli/process/program.js';
-import { emptyConfig } from '../../src/config/config-file.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
-import { Unavailable } from '../../src/errors.js';
-import { run, table } from './world.js';
+import { exitCodeExceptions, firstCommands, sectionNames } from '../../src/cli/declaration/topics.ts';
+import { RabbitHelp } from '../../src/cli/help/help.ts';
+import { commandsOfTool, findCommand } from '../../src/cli/parsing/command-table.ts';
+import { withTargetHint } from '../../src/cli/printing/failure.ts';
+import { tools } from '../../src/cli/process/program.ts';
+import { emptyConfig } from '../../src/config/config-file.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { resolveSettings, type SettingsFlags } from '../../src/config/settings.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { run, table } from './world.ts';
 
 const missingIn = (text: string) => table.names.filter((name) => !text.includes(`\n  ${name} `));
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { findCommand } from '../../src/cli/parsing/command-table.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { run, table } from './world.js';
+import { findCommand } from '../../src/cli/parsing/command-table.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { run, table } from './world.ts';
 
 /** What people type out of habit, and what the refusal must name. */
 const guesses: Readonly<Record<string, Readonly<Record<string, string>>>> = {

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { abortOnHangUp } from '../../src/cli/process/process.js';
-import { World } from './world.js';
+import { abortOnHangUp } from '../../src/cli/process/process.ts';
+import { World } from './world.ts';
 
 it.each([
   ['is handled', '0000000001001000', 1],

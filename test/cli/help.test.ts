@@ -2,14 +2,14 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFil
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { guideOf, locateGuide } from '../../src/cli/declaration/topics.js';
-import { RabbitHelp } from '../../src/cli/help/help.js';
-import { commandsOfTool } from '../../src/cli/parsing/command-table.js';
-import { tools } from '../../src/cli/process/program.js';
-import { commands, table } from '../surface/snapshot.js';
-import { root } from '../surface/source-imports.js';
-import { commandLinesIn } from './example-words.js';
-import { run } from './world.js';
+import { guideOf, locateGuide } from '../../src/cli/declaration/topics.ts';
+import { RabbitHelp } from '../../src/cli/help/help.ts';
+import { commandsOfTool } from '../../src/cli/parsing/command-table.ts';
+import { tools } from '../../src/cli/process/program.ts';
+import { commands, table } from '../surface/snapshot.ts';
+import { root } from '../surface/source-imports.ts';
+import { commandLinesIn } from './example-words.ts';
+import { run } from './world.ts';
 
 const onTerminal = (columns: number) => new RabbitHelp(table.config, { isTTY: true, columns });
 const helpOf = (name: string, help = new RabbitHelp(table.config)) => {

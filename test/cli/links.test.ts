@@ -13,11 +13,11 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { tools } from '../../src/cli/process/program.js';
-import { installLinks } from '../../src/commands/install-links.js';
-import { toolScript } from '../../src/machines/broker/tool-script.js';
-import { builtTool } from './built-tool.js';
-import { ended, runTool, start } from './run-tool.js';
+import { tools } from '../../src/cli/process/program.ts';
+import { installLinks } from '../../src/commands/install-links.ts';
+import { toolScript } from '../../src/machines/broker/tool-script.ts';
+import { builtTool } from './built-tool.ts';
+import { ended, runTool, start } from './run-tool.ts';
 
 let tool = '';
 beforeAll(async () => {

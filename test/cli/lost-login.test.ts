@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { json } from '../api/servers.js';
-import { broker, refuse } from './broker.js';
-import { nodeTool } from './own-tool.js';
-import { run } from './world.js';
+import { json } from '../api/servers.ts';
+import { broker, refuse } from './broker.ts';
+import { nodeTool } from './own-tool.ts';
+import { run } from './world.ts';
 
 it('does not report a login as lost if it never worked, such as a remote guest', async () => {
   const node = await broker({

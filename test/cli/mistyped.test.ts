@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { run } from './world.js';
+import { run } from './world.ts';
 
 it.each<readonly [string, readonly string[], number, string]>([
   ['an unknown command', ['list_qeues'], 64, "Error: Command 'list_qeues' not found.\n  Did you mean 'list_queues'?\n"],

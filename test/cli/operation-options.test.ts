@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { helpPage } from '../../src/cli/help/help.js';
-import { commands } from '../surface/snapshot.js';
-import { broker } from './broker.js';
-import { commandLinesIn } from './example-words.js';
-import { run } from './world.js';
+import { helpPage } from '../../src/cli/help/help.ts';
+import { commands } from '../surface/snapshot.ts';
+import { broker } from './broker.ts';
+import { commandLinesIn } from './example-words.ts';
+import { run } from './world.ts';
 
 const operations = commands.filter(({ definition }) => 'state-timeout' in definition.flags);
 

@@ -1,8 +1,8 @@
 import type { Writable } from 'node:stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { json } from '../api/servers.js';
-import { type Broker, broker, refuse } from './broker.js';
-import { type Ran, run, World } from './world.js';
+import { json } from '../api/servers.ts';
+import { type Broker, broker, refuse } from './broker.ts';
+import { type Ran, run, World } from './world.ts';
 
 const queues = [
   { name: 'b', vhost: '/', type: 'classic', messages: 2 },

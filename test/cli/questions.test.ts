@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { BaseCommand } from '../../src/cli/base-command.js';
-import { Terminal } from '../../src/cli/process/terminal.js';
-import { value } from '../../src/format/result.js';
-import { type Broker, broker } from './broker.js';
-import { type Ran, table, World, type WorldOptions } from './world.js';
+import { BaseCommand } from '../../src/cli/base-command.ts';
+import { Terminal } from '../../src/cli/process/terminal.ts';
+import { value } from '../../src/format/result.ts';
+import { type Broker, broker } from './broker.ts';
+import { type Ran, table, World, type WorldOptions } from './world.ts';
 
 let node: Broker;
 beforeEach(async () => {

@@ -1,8 +1,8 @@
 import type { ServerResponse } from 'node:http';
 import { expect, it } from 'vitest';
-import { json } from '../api/servers.js';
-import { broker } from './broker.js';
-import { run } from './world.js';
+import { json } from '../api/servers.ts';
+import { broker } from './broker.ts';
+import { run } from './world.ts';
 
 it.each([
   ['RABBITCTL_PASSWORD', 'password'],

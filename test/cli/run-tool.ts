@@ -1,5 +1,5 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { programArgv } from '../helpers/program.js';
+import { programArgv } from '../helpers/program.ts';
 
 export interface Ended {
   readonly code: number | null;

@@ -2,10 +2,10 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { migrationParameter } from '../../src/runs/migration/plan/record.js';
-import { json } from '../api/servers.js';
-import { type Answer, type Broker, broker, refuse } from './broker.js';
-import { run, World, type WorldOptions } from './world.js';
+import { migrationParameter } from '../../src/runs/migration/plan/record.ts';
+import { json } from '../api/servers.ts';
+import { type Answer, type Broker, broker, refuse } from './broker.ts';
+import { run, World, type WorldOptions } from './world.ts';
 
 let home: string;
 let file: string;

@@ -1,14 +1,14 @@
 import type { ServerResponse } from 'node:http';
 import { describe, expect, it, vi } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { path } from '../../src/api/management-api.js';
-import { Retry, reportingTo, retrying } from '../../src/cluster/retry.js';
-import { newestAnswer } from '../api/recordings.js';
-import { json } from '../api/servers.js';
-import { administrator, fakeApi, requests, type Seen } from '../commands/fakes.js';
-import { type Answer, broker, refuse } from './broker.js';
-import { nodeTool } from './own-tool.js';
-import { run, World } from './world.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { path } from '../../src/api/management-api.ts';
+import { Retry, reportingTo, retrying } from '../../src/cluster/retry.ts';
+import { newestAnswer } from '../api/recordings.ts';
+import { json } from '../api/servers.ts';
+import { administrator, fakeApi, requests, type Seen } from '../commands/fakes.ts';
+import { type Answer, broker, refuse } from './broker.ts';
+import { nodeTool } from './own-tool.ts';
+import { run, World } from './world.ts';
 
 async function overHttp(answers: Readonly<Record<string, Answer>>, line: string) {
   const node = await broker({ ...(administrator as Record<string, Answer>), ...answers });

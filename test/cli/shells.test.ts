@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it, vi } from 'vitest';
-import { json, serve } from '../api/servers.js';
+import { json, serve } from '../api/servers.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { skipWithout, titled } from '../helpers/skipping.js';
-import { tryRun } from '../lab/child-process.js';
-import { installMissing, labUnavailable } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { builtTool } from './built-tool.js';
+import { skipWithout, titled } from '../helpers/skipping.ts';
+import { tryRun } from '../lab/child-process.ts';
+import { installMissing, labUnavailable } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { builtTool } from './built-tool.ts';
 
 // Tests TAB in real shells. A stub program prints each argument of the completed line in brackets.
 

@@ -1,8 +1,8 @@
 import { beforeAll, expect, it } from 'vitest';
-import { programArgv } from '../helpers/program.js';
-import { broker } from './broker.js';
-import { builtTool } from './built-tool.js';
-import { ended, start } from './run-tool.js';
+import { programArgv } from '../helpers/program.ts';
+import { broker } from './broker.ts';
+import { builtTool } from './built-tool.ts';
+import { ended, start } from './run-tool.ts';
 
 let tool = '';
 beforeAll(async () => {

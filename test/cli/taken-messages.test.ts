@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { broker } from './broker.js';
-import { run } from './world.js';
+import { broker } from './broker.ts';
+import { run } from './world.ts';
 
 it.each(['csv', 'erlang'])('prints consumed messages as %s even if the version lookup fails', async (formatter) => {
   const message = { payload: 'one\ttwo', payload_encoding: 'string', properties: {} };

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { endpointFromUrl } from '../../src/api/api-settings.js';
-import { explainConnectError } from '../../src/api/transport-errors.js';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { splitUrl } from '../../src/config/addresses.js';
-import { environmentLayer } from '../../src/config/flags-and-env.js';
-import { run, table } from './world.js';
+import { endpointFromUrl } from '../../src/api/api-settings.ts';
+import { explainConnectError } from '../../src/api/transport-errors.ts';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { splitUrl } from '../../src/config/addresses.ts';
+import { environmentLayer } from '../../src/config/flags-and-env.ts';
+import { run, table } from './world.ts';
 
 const seeded = { seed: 15_672, numRuns: 300 };
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { broker } from './broker.js';
-import { nodeTool, twoOwnTools } from './own-tool.js';
-import { run } from './world.js';
+import { broker } from './broker.ts';
+import { nodeTool, twoOwnTools } from './own-tool.ts';
+import { run } from './world.ts';
 
 const overview = { node: 'rabbit@mq1', rabbitmq_version: '4.0.5', erlang_version: '27.1' };
 const nodes = [{ name: 'rabbit@mq1', running: true }];

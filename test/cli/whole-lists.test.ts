@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { json } from '../api/servers.js';
-import { type Answer, broker } from './broker.js';
-import { nodeTool } from './own-tool.js';
-import { run } from './world.js';
+import { json } from '../api/servers.ts';
+import { type Answer, broker } from './broker.ts';
+import { nodeTool } from './own-tool.ts';
+import { run } from './world.ts';
 
 const [, program = ''] = process.argv;
 const throughLink = () => process.argv.splice(1, 1, '/usr/local/bin/rabbitmqctl');

@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
-import { main } from '../../src/cli/main.js';
-import { createCommandTable } from '../../src/cli/parsing/command-table.js';
-import type { CliProcess } from '../../src/cli/process/process.js';
-import { sourceConfig } from '../helpers/sources.js';
+import { main } from '../../src/cli/main.ts';
+import { createCommandTable } from '../../src/cli/parsing/command-table.ts';
+import type { CliProcess } from '../../src/cli/process/process.ts';
+import { sourceConfig } from '../helpers/sources.ts';
 
 export const table = createCommandTable(await sourceConfig());
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { hasBooted } from '../../src/cluster/booted.js';
-import awaitOnlineNodes from '../../src/commands/await_online_nodes.js';
-import { Unavailable } from '../../src/errors.js';
-import { failed, findingLines, healthOf } from '../checks/clusters.js';
-import { type Answers, booted, fakeApi, instanceOf, runCommand } from '../commands/fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { hasBooted } from '../../src/cluster/booted.ts';
+import awaitOnlineNodes from '../../src/commands/await_online_nodes.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { failed, findingLines, healthOf } from '../checks/clusters.ts';
+import { type Answers, booted, fakeApi, instanceOf, runCommand } from '../commands/fakes.ts';
 
 const listening = (...protocols: readonly string[]): Answers => ({
   'GET health/checks/protocol-listener/amqp': failed({ protocols }),

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { inSeveralHops, upgradeCommand } from '../../src/cluster/stored-runs/command-line.js';
-import { queueTypeFor } from '../../src/cluster/stored-runs/run-options.js';
-import RollingUpgrade from '../../src/commands/rolling-upgrade.js';
-import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
-import { commandLinesIn } from '../cli/example-words.js';
-import { seeded } from '../helpers/properties.js';
-import { table } from '../surface/snapshot.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { inSeveralHops, upgradeCommand } from '../../src/cluster/stored-runs/command-line.ts';
+import { queueTypeFor } from '../../src/cluster/stored-runs/run-options.ts';
+import RollingUpgrade from '../../src/commands/rolling-upgrade.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.ts';
+import { commandLinesIn } from '../cli/example-words.ts';
+import { seeded } from '../helpers/properties.ts';
+import { table } from '../surface/snapshot.ts';
 
 const values: Record<string, string> = {
   erlang: '27',

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { systemClock } from '../../src/async/clock.js';
-import type { Node } from '../../src/cluster/cluster.js';
-import { connectionCloser } from '../../src/cluster/connection-closer.js';
-import closeAllUserConnections from '../../src/commands/close_all_user_connections.js';
-import { NotFound, NotOverHttp } from '../../src/errors.js';
-import { administrator, fakeApi, runCommand, type Seen } from '../commands/fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { systemClock } from '../../src/async/clock.ts';
+import type { Node } from '../../src/cluster/cluster.ts';
+import { connectionCloser } from '../../src/cluster/connection-closer.ts';
+import closeAllUserConnections from '../../src/commands/close_all_user_connections.ts';
+import { NotFound, NotOverHttp } from '../../src/errors.ts';
+import { administrator, fakeApi, runCommand, type Seen } from '../commands/fakes.ts';
 
 /** A cluster whose lookup crashes, with one connection that reaches the statistics after `listedAfter` ms. */
 function cluster(rabbitmq: string, { listedAfter = 0, statistics = true } = {}) {

@@ -1,9 +1,9 @@
 import { json } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { path } from '../../src/api/management-api.js';
-import { withExportFallback } from '../../src/cluster/export-fallback.js';
-import { fakeApi } from '../commands/fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { path } from '../../src/api/management-api.ts';
+import { withExportFallback } from '../../src/cluster/export-fallback.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 test('an export without queues is completed when the overview does not tell whether the server omits them', async () => {
   const queues = [{ vhost: '/', name: 'orders' }];

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { openApi } from '../../src/api/client.js';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { type ManagementApi, path, type RequestOptions } from '../../src/api/management-api.js';
-import { FailoverApi, type FailoverCandidate, NoNodeAnswers } from '../../src/cluster/failover-api.js';
-import { CheckFailed, DataError, NotFound, NotPermitted, TimedOut, type Unavailable } from '../../src/errors.js';
-import { json, serve } from '../api/servers.js';
-import { outlastsTest } from '../helpers/time-limits.js';
+import { openApi } from '../../src/api/client.ts';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { type ManagementApi, path, type RequestOptions } from '../../src/api/management-api.ts';
+import { FailoverApi, type FailoverCandidate, NoNodeAnswers } from '../../src/cluster/failover-api.ts';
+import { CheckFailed, DataError, NotFound, NotPermitted, TimedOut, type Unavailable } from '../../src/errors.ts';
+import { json, serve } from '../api/servers.ts';
+import { outlastsTest } from '../helpers/time-limits.ts';
 
 const refused = () => new ApiUnavailable('refused', 'nothing listens on mq:15672', { reached: false });
 const cut = () => new ApiUnavailable('cut', 'the connection was cut', { reached: true });

@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { newestAnswer } from '../api/recordings.js';
+import { newestAnswer } from '../api/recordings.ts';
 
 export interface FakeBroker {
   readonly port: number;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { addMembers, type Login } from '../../src/cluster/first-contact.js';
-import { definedKeys, type EntryKeys } from '../../src/config/new-entry.js';
+import { addMembers, type Login } from '../../src/cluster/first-contact.ts';
+import { definedKeys, type EntryKeys } from '../../src/config/new-entry.ts';
 
 const members = ['rabbit@mq1', 'rabbit@mq2'];
 const exec = ['docker', 'exec', '-i', '{short_host}'];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { closure, importsOf, sourceFiles } from '../surface/source-imports.js';
+import { closure, importsOf, sourceFiles } from '../surface/source-imports.ts';
 
 const heavy =
   /^(undici|ssh2|smol-toml)$|^src\/api\/(client|transport|connector)|^src\/ssh\/(connection|local|openssh|ssh-host|remote-host|session)|^src\/machines\/(broker|packages)\/|container-log/;

@@ -2,10 +2,10 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { liveNames } from '../../src/cluster/live-names.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { resolveSettings } from '../../src/config/settings.js';
-import { serve } from '../api/servers.js';
+import { liveNames } from '../../src/cluster/live-names.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { resolveSettings } from '../../src/config/settings.ts';
+import { serve } from '../api/servers.ts';
 
 it.each([
   ['if the names can be cached', mkdtempSync(join(tmpdir(), 'rabbitctl-names-')), 1],

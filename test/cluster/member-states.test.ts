@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { ApiRefused } from '../../src/api/errors.js';
-import { describeMemberFaults, readMemberStates } from '../../src/cluster/member-states.js';
-import { TimedOut } from '../../src/errors.js';
-import { fakeApi } from '../commands/fakes.js';
+import { ApiRefused } from '../../src/api/errors.ts';
+import { describeMemberFaults, readMemberStates } from '../../src/cluster/member-states.ts';
+import { TimedOut } from '../../src/errors.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 const up = (name: string, partitions?: string[]) => ({ name, running: true, partitions });
 const read = (nodes: unknown, alarms: unknown = { status: 'ok' }) =>

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { lazyApi } from '../../src/cluster/node-clients.js';
-import { Interrupted } from '../../src/errors.js';
+import { path } from '../../src/api/management-api.ts';
+import { lazyApi } from '../../src/cluster/node-clients.ts';
+import { Interrupted } from '../../src/errors.ts';
 
 it('opens no client after close', async () => {
   let opened = 0;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { lazyHost } from '../../src/cluster/node-clients.js';
-import { Interrupted } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
+import { lazyHost } from '../../src/cluster/node-clients.ts';
+import { Interrupted } from '../../src/errors.ts';
+import type { Host } from '../../src/ssh/host.ts';
 
 it('opens no host after close, even a host that was used before', async () => {
   for (const usedBefore of [true, false]) {

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import type { Node } from '../../src/cluster/cluster.js';
-import type { CliError } from '../../src/errors.js';
-import { type BrokerFacts, deadPort } from './fake-broker.js';
-import { open, refusing, startBroker, three } from './opened.js';
+import { path } from '../../src/api/management-api.ts';
+import type { Node } from '../../src/cluster/cluster.ts';
+import type { CliError } from '../../src/errors.ts';
+import { type BrokerFacts, deadPort } from './fake-broker.ts';
+import { open, refusing, startBroker, three } from './opened.ts';
 
 describe('a node’s own API', () => {
   it('asks only once which node answers', async () => {

@@ -1,12 +1,12 @@
 import { connect } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { afterEach } from 'vitest';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { openCluster, type ProcessContext } from '../../src/cluster/open.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
-import type { Host } from '../../src/ssh/host.js';
-import { type BrokerFacts, type FakeBroker, fakeBroker } from './fake-broker.js';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { openCluster, type ProcessContext } from '../../src/cluster/open.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { resolveSettings, type SettingsFlags } from '../../src/config/settings.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { type BrokerFacts, type FakeBroker, fakeBroker } from './fake-broker.ts';
 
 const opened: { close(): Promise<void> }[] = [];
 afterEach(async () => {
@@ -35,7 +35,7 @@ export async function startBroker(facts: BrokerFacts): Promise<FakeBroker> {
 export const refusing: ProcessContext['openApi'] = ({ url }) => ({
   url,
   request: async () => {
-    const { ApiUnavailable } = await import('../../src/api/errors.js');
+    const { ApiUnavailable } = await import('../../src/api/errors.ts');
     throw new ApiUnavailable('refused', `nothing listens at ${url}`, { reached: false });
   },
   // biome-ignore lint/correctness/useYield: it fails before it could

@@ -1,19 +1,19 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { type ManagementApi, path } from '../../src/api/management-api.js';
-import { listQueues } from '../../src/api/queues.js';
-import { never, pause } from '../../src/async/clock.js';
-import { askNodes } from '../../src/checks/facts/snapshot.js';
-import { checkReach } from '../../src/checks/nodes/reach.js';
-import { openCluster } from '../../src/cluster/open.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { resolveSettings, type WatchRules } from '../../src/config/settings.js';
-import { findSilent, silentBranch } from '../../src/doctor/silent-branch.js';
-import { type CliError, NotFound, TimedOut } from '../../src/errors.js';
-import { itemsByRequest } from '../helpers/items-by-request.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { type ManagementApi, path } from '../../src/api/management-api.ts';
+import { listQueues } from '../../src/api/queues.ts';
+import { never, pause } from '../../src/async/clock.ts';
+import { askNodes } from '../../src/checks/facts/snapshot.ts';
+import { checkReach } from '../../src/checks/nodes/reach.ts';
+import { openCluster } from '../../src/cluster/open.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { resolveSettings, type WatchRules } from '../../src/config/settings.ts';
+import { findSilent, silentBranch } from '../../src/doctor/silent-branch.ts';
+import { type CliError, NotFound, TimedOut } from '../../src/errors.ts';
+import { itemsByRequest } from '../helpers/items-by-request.ts';
 // Loaded on demand, which a fake clock would overtake.
-import '../../src/cluster/known-answers.js';
-import '../../src/cluster/tool-call.js';
+import '../../src/cluster/known-answers.ts';
+import '../../src/cluster/tool-call.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checkStored, NewerRecord } from '../../src/cluster/stored-runs/stored-version.js';
+import { checkStored, NewerRecord } from '../../src/cluster/stored-runs/stored-version.ts';
 
 const check = (value: unknown) => checkStored(value, { origin: 'lock.json', fields: { 'owner.pid': 'number' } });
 

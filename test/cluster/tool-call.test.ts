@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withTool } from './with-tool.js';
+import { withTool } from './with-tool.ts';
 
 test.each([
   ['rabbit@mq1', undefined, {}, 'sudo rabbitmqctl --node rabbit@mq1 status'],

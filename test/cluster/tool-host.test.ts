@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
-import { callTool } from '../../src/cluster/tool-call.js';
-import { chooseToolHost } from '../../src/cluster/tool-host.js';
-import { isToolNotice } from '../../src/cluster/tool-notice.js';
-import { NotPermitted, TimedOut } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
-import { explainOpenSsh } from '../../src/ssh/openssh-cli.js';
+import { callTool } from '../../src/cluster/tool-call.ts';
+import { chooseToolHost } from '../../src/cluster/tool-host.ts';
+import { isToolNotice } from '../../src/cluster/tool-notice.ts';
+import { NotPermitted, TimedOut } from '../../src/errors.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { explainOpenSsh } from '../../src/ssh/openssh-cli.ts';
 
 const host = (name: string, run: () => Promise<unknown> = async () => ({})) => ({ name, run }) as unknown as Host;
 const refused = new NotPermitted('refused');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { toolOption, toolWords, withToolOptions } from '../../src/cluster/tool-words.js';
-import { sourceFiles } from '../surface/source-imports.js';
+import { toolOption, toolWords, withToolOptions } from '../../src/cluster/tool-words.ts';
+import { sourceFiles } from '../surface/source-imports.ts';
 
 it.each([
   ['orders', 'shop', ['peek', 'orders', '--vhost', 'shop', '--quiet']],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { type BrokerFacts, deadPort } from './fake-broker.js';
-import { open, startBroker, three } from './opened.js';
+import { path } from '../../src/api/management-api.ts';
+import { type BrokerFacts, deadPort } from './fake-broker.ts';
+import { open, startBroker, three } from './opened.ts';
 
 describe('versions', () => {
   it('come from the node tools if HTTP is unavailable', async () => {

@@ -1,6 +1,6 @@
-import type { Node } from '../../src/cluster/cluster.js';
-import { callTool } from '../../src/cluster/tool-call.js';
-import type { Host } from '../../src/ssh/host.js';
+import type { Node } from '../../src/cluster/cluster.ts';
+import { callTool } from '../../src/cluster/tool-call.ts';
+import type { Host } from '../../src/ssh/host.ts';
 
 /** Gives a fake node the real `tool()`, which runs on the fake's `host`. That host has no erl_call. */
 export const withTool = <Fake extends object>(fake: Fake): Fake & Pick<Node, 'tool'> => Object.assign(fake, { tool });

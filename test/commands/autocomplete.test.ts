@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import autocomplete from '../../src/commands/autocomplete.js';
-import { run } from '../cli/world.js';
+import autocomplete from '../../src/commands/autocomplete.ts';
+import { run } from '../cli/world.ts';
 
 it('needs no node', () => {
   expect(autocomplete.target).toBeUndefined();

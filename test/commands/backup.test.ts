@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import backup from '../../src/commands/backup.js';
-import diffDefinitions from '../../src/commands/diff-definitions.js';
-import rebalanceLeaders from '../../src/commands/rebalance-leaders.js';
-import restore from '../../src/commands/restore.js';
-import { run } from '../cli/world.js';
+import backup from '../../src/commands/backup.ts';
+import diffDefinitions from '../../src/commands/diff-definitions.ts';
+import rebalanceLeaders from '../../src/commands/rebalance-leaders.ts';
+import restore from '../../src/commands/restore.ts';
+import { run } from '../cli/world.ts';
 
 let place = '';
 beforeAll(() => {

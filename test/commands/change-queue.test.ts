@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { refusalAdvice } from '../../src/checks/applications/refusal-advice.js';
-import { messageOf } from '../../src/checks/finding.js';
-import { settingFlags } from '../../src/cli/flags/settings.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { planChange } from '../../src/operations/change-queue/plan.js';
-import { changeQueueSpec } from '../../src/operations/change-queue/spec.js';
-import { changeQueueCommand, refusedArgument } from '../../src/queues/rules/arguments.js';
-import { parameterValue, parseMigration } from '../../src/runs/migration/plan/record.js';
-import { run } from '../cli/world.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { refusalAdvice } from '../../src/checks/applications/refusal-advice.ts';
+import { messageOf } from '../../src/checks/finding.ts';
+import { settingFlags } from '../../src/cli/flags/settings.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { planChange } from '../../src/operations/change-queue/plan.ts';
+import { changeQueueSpec } from '../../src/operations/change-queue/spec.ts';
+import { changeQueueCommand, refusedArgument } from '../../src/queues/rules/arguments.ts';
+import { parameterValue, parseMigration } from '../../src/runs/migration/plan/record.ts';
+import { run } from '../cli/world.ts';
 
 it.each([
   ['--set x-max-length=1', 'missing name of the queue'],

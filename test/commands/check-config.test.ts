@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import checkConfig from '../../src/commands/check-config.js';
-import { printSections } from '../../src/runs/trial/broker-setup.js';
-import { checkConfig as checkNode } from '../../src/runs/trial/run-trial.js';
-import { runCommand } from './fakes.js';
+import checkConfig from '../../src/commands/check-config.ts';
+import { printSections } from '../../src/runs/trial/broker-setup.ts';
+import { checkConfig as checkNode } from '../../src/runs/trial/run-trial.ts';
+import { runCommand } from './fakes.ts';
 
 it.each([0, 1])('does not approve a restart if the machine exits with %i and no report', async (code) => {
   const { result, error } = await runCommand(checkConfig, { code });

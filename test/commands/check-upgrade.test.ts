@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import command from '../../src/commands/check-upgrade.js';
-import { Unavailable } from '../../src/errors.js';
-import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.js';
-import type { Report } from '../../src/operations/check-upgrade/report.js';
-import { run } from '../cli/world.js';
-import { type Answers, administrator, fakeApi, requests, runCommand } from './fakes.js';
+import command from '../../src/commands/check-upgrade.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.ts';
+import type { Report } from '../../src/operations/check-upgrade/report.ts';
+import { run } from '../cli/world.ts';
+import { type Answers, administrator, fakeApi, requests, runCommand } from './fakes.ts';
 
 const mq1 = { name: 'rabbit@mq1', type: 'disc', running: true, enabled_plugins: [] };
 const flag = (name: string, state: string) => ({ 'GET feature-flags': [{ name, state, stability: 'stable' }] });

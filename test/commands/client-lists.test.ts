@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import listChannels from '../../src/commands/list_channels.js';
-import listConnections from '../../src/commands/list_connections.js';
-import listQueues from '../../src/commands/list_queues.js';
-import { administrator, rowsOf, runCommand } from './fakes.js';
+import listChannels from '../../src/commands/list_channels.ts';
+import listConnections from '../../src/commands/list_connections.ts';
+import listQueues from '../../src/commands/list_queues.ts';
+import { administrator, rowsOf, runCommand } from './fakes.ts';
 
 const byStatistics =
   (sampled: readonly object[], current: readonly object[]) =>

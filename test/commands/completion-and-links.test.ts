@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Language, Parser } from '@vscode/tree-sitter-wasm';
 import { expect, it } from 'vitest';
-import completion, { shells } from '../../src/commands/completion.js';
-import installLinks from '../../src/commands/install-links.js';
-import type { Result } from '../../src/format/result.js';
-import { run } from '../cli/world.js';
-import { runCommand } from './fakes.js';
+import completion, { shells } from '../../src/commands/completion.ts';
+import installLinks from '../../src/commands/install-links.ts';
+import type { Result } from '../../src/format/result.ts';
+import { run } from '../cli/world.ts';
+import { runCommand } from './fakes.ts';
 
 it.each(shells)('completion %s prints a script that requests completions for the word at the cursor', async (shell) => {
   const { code, stdout, stderr } = await run(['completion', shell]);

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import listBindings from '../../src/commands/list_bindings.js';
-import listChannels from '../../src/commands/list_channels.js';
-import listConnections from '../../src/commands/list_connections.js';
-import listExchanges from '../../src/commands/list_exchanges.js';
-import { NotOverHttp, UsageError } from '../../src/errors.js';
-import { administrator, rowsOf, runCommand } from './fakes.js';
+import listBindings from '../../src/commands/list_bindings.ts';
+import listChannels from '../../src/commands/list_channels.ts';
+import listConnections from '../../src/commands/list_connections.ts';
+import listExchanges from '../../src/commands/list_exchanges.ts';
+import { NotOverHttp, UsageError } from '../../src/errors.ts';
+import { administrator, rowsOf, runCommand } from './fakes.ts';
 
 const connection = {
   name: 'c',

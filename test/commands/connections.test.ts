@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import closeAllConnections from '../../src/commands/close_all_connections.js';
-import closeAllUserConnections from '../../src/commands/close_all_user_connections.js';
-import closeConnection from '../../src/commands/close_connection.js';
-import { DataError, NotOverHttp } from '../../src/errors.js';
-import { instanceOf, requests, runCommand } from './fakes.js';
+import closeAllConnections from '../../src/commands/close_all_connections.ts';
+import closeAllUserConnections from '../../src/commands/close_all_user_connections.ts';
+import closeConnection from '../../src/commands/close_connection.ts';
+import { DataError, NotOverHttp } from '../../src/errors.ts';
+import { instanceOf, requests, runCommand } from './fakes.ts';
 
 const first = { name: '10.0.0.1:1 -> 10.0.0.9:5672', vhost: '/', user: 'ann', node: 'rabbit@mq1' };
 const second = { name: '10.0.0.1:2 -> 10.0.0.9:5672', vhost: 'shop', user: 'ann', node: 'rabbit@mq2' };

@@ -6,28 +6,28 @@ import { Readable } from 'node:stream';
 import { text as textOf } from 'node:stream/consumers';
 import { deflateSync, gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { jsonText } from '../../src/cli/flags/input.js';
-import importDefinitions from '../../src/commands/import_definitions.js';
-import setPolicy from '../../src/commands/set_policy.js';
-import { openDefinitions } from '../../src/definitions/definitions-file.js';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import importDefinitions from '../../src/commands/import_definitions.ts';
+import setPolicy from '../../src/commands/set_policy.ts';
+import { openDefinitions } from '../../src/definitions/definitions-file.ts';
 import {
   fileSource,
   loadDefinitions,
   parseDefinitions,
   streamSource,
   textSource,
-} from '../../src/definitions/read-definitions.js';
-import { sortedExport } from '../../src/definitions/sorted-export.js';
-import { findStaleBindings } from '../../src/definitions/stale-bindings.js';
-import { DataError, Unavailable } from '../../src/errors.js';
-import { readDefinitions } from '../../src/operations/create-cluster/users-and-definitions.js';
-import { readBackupDefinitions } from '../../src/operations/restore/survey.js';
-import type { Manifest } from '../../src/runs/backup-files/backup-directory.js';
-import { api, bodyOf, json, serve } from '../api/servers.js';
-import { builtTool } from '../cli/built-tool.js';
-import { run } from '../cli/world.js';
-import { programArgv } from '../helpers/program.js';
-import { fakeApi, type Given, runCommand } from './fakes.js';
+} from '../../src/definitions/read-definitions.ts';
+import { sortedExport } from '../../src/definitions/sorted-export.ts';
+import { findStaleBindings } from '../../src/definitions/stale-bindings.ts';
+import { DataError, Unavailable } from '../../src/errors.ts';
+import { readDefinitions } from '../../src/operations/create-cluster/users-and-definitions.ts';
+import { readBackupDefinitions } from '../../src/operations/restore/survey.ts';
+import type { Manifest } from '../../src/runs/backup-files/backup-directory.ts';
+import { api, bodyOf, json, serve } from '../api/servers.ts';
+import { builtTool } from '../cli/built-tool.ts';
+import { run } from '../cli/world.ts';
+import { programArgv } from '../helpers/program.ts';
+import { fakeApi, type Given, runCommand } from './fakes.ts';
 
 const place = mkdtempSync(join(tmpdir(), 'rabbitctl-definitions-'));
 afterAll(() => rmSync(place, { recursive: true, force: true }));

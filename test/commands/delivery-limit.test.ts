@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import { jsonText } from '../../src/cli/flags/input.js';
-import dumpMessages from '../../src/commands/dump-messages.js';
-import getMessages from '../../src/commands/get_messages.js';
-import publishMessage from '../../src/commands/publish_message.js';
-import { DataError, TimedOut } from '../../src/errors.js';
-import { type Answers, administrator, fakeApi, type Given, instanceOf, runCommand, type Seen } from './fakes.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import dumpMessages from '../../src/commands/dump-messages.ts';
+import getMessages from '../../src/commands/get_messages.ts';
+import publishMessage from '../../src/commands/publish_message.ts';
+import { DataError, TimedOut } from '../../src/errors.ts';
+import { type Answers, administrator, fakeApi, type Given, instanceOf, runCommand, type Seen } from './fakes.ts';
 
 const policies = (limit?: number) =>
   limit === undefined ? [] : [{ name: 'p', pattern: 'q', definition: { 'delivery-limit': limit } }];

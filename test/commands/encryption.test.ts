@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import decode from '../../src/commands/decode.js';
-import decryptConfValue from '../../src/commands/decrypt_conf_value.js';
-import encode from '../../src/commands/encode.js';
-import encryptConfValue from '../../src/commands/encrypt_conf_value.js';
-import hashPassword from '../../src/commands/hash_password.js';
-import { hasPassword } from '../../src/definitions/password-hash.js';
-import { textOf as printed } from '../format/printing.js';
-import { instanceOf, runCommand } from './fakes.js';
+import decode from '../../src/commands/decode.ts';
+import decryptConfValue from '../../src/commands/decrypt_conf_value.ts';
+import encode from '../../src/commands/encode.ts';
+import encryptConfValue from '../../src/commands/encrypt_conf_value.ts';
+import hashPassword from '../../src/commands/hash_password.ts';
+import { hasPassword } from '../../src/definitions/password-hash.ts';
+import { textOf as printed } from '../format/printing.ts';
+import { instanceOf, runCommand } from './fakes.ts';
 
 const textOf = async (...given: Parameters<typeof runCommand>): Promise<string> => {
   const { result, error } = await runCommand(...given);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import evaluate from '../../src/commands/eval.js';
-import { UsageError } from '../../src/errors.js';
-import { runCommand } from './fakes.js';
+import evaluate from '../../src/commands/eval.ts';
+import { UsageError } from '../../src/errors.ts';
+import { runCommand } from './fakes.ts';
 
 it('passes an expression to the node tool as an argument', async () => {
   expect((await runCommand(evaluate, { args: { expression: 'node().' } })).passed).toEqual([undefined]);

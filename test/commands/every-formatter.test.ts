@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { ManagementApi } from '../../src/api/management-api.js';
-import type { Arguments, CommandClass, Flags } from '../../src/cli/declaration/command.js';
-import { CliError } from '../../src/errors.js';
-import { parseErlang } from '../../src/format/erlang/parse.js';
-import { formatterNames } from '../../src/format/formatter.js';
-import { textOf } from '../format/printing.js';
-import { fakeApi, runCommand } from './fakes.js';
+import type { ManagementApi } from '../../src/api/management-api.ts';
+import type { Arguments, CommandClass, Flags } from '../../src/cli/declaration/command.ts';
+import { CliError } from '../../src/errors.ts';
+import { parseErlang } from '../../src/format/erlang/parse.ts';
+import { formatterNames } from '../../src/format/formatter.ts';
+import { textOf } from '../format/printing.ts';
+import { fakeApi, runCommand } from './fakes.ts';
 
 const read = (name: string) => JSON.parse(readFileSync(join(import.meta.dirname, '../fixtures', name), 'utf8'));
 const inventory = new Set((read('commands.json') as readonly { name: string }[]).map(({ name }) => name));

@@ -12,10 +12,10 @@ import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import exportDefinitions from '../../src/commands/export_definitions.js';
-import { NotOverHttp, Unavailable } from '../../src/errors.js';
-import { api, serve } from '../api/servers.js';
-import { instanceOf, runCommand } from './fakes.js';
+import exportDefinitions from '../../src/commands/export_definitions.ts';
+import { NotOverHttp, Unavailable } from '../../src/errors.ts';
+import { api, serve } from '../api/servers.ts';
+import { instanceOf, runCommand } from './fakes.ts';
 
 const chunks = ['{"users":', '[]}'];
 const flags = { format: 'json', vhost: undefined };

@@ -1,13 +1,13 @@
-import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
-import { collectItems } from '../../src/async/items.js';
-import type { CommandClass, CommandInstance } from '../../src/cli/declaration/command.js';
-import type { NodeToolOptions } from '../../src/cli/declaration/context.js';
-import { acceptSideEffects } from '../../src/cli/running/loss-gate.js';
-import { CliError, NotFound } from '../../src/errors.js';
-import type { Result } from '../../src/format/result.js';
-import type { Loss } from '../../src/queues/loss.js';
-import { withTool } from '../cluster/with-tool.js';
-import { itemsByRequest } from '../helpers/items-by-request.js';
+import type { ManagementApi, RequestOptions } from '../../src/api/management-api.ts';
+import { collectItems } from '../../src/async/items.ts';
+import type { CommandClass, CommandInstance } from '../../src/cli/declaration/command.ts';
+import type { NodeToolOptions } from '../../src/cli/declaration/context.ts';
+import { acceptSideEffects } from '../../src/cli/running/loss-gate.ts';
+import { CliError, NotFound } from '../../src/errors.ts';
+import type { Result } from '../../src/format/result.ts';
+import type { Loss } from '../../src/queues/loss.ts';
+import { withTool } from '../cluster/with-tool.ts';
+import { itemsByRequest } from '../helpers/items-by-request.ts';
 
 export interface Seen {
   readonly request: string;

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import enableFeatureFlag from '../../src/commands/enable_feature_flag.js';
-import listDeprecatedFeatures from '../../src/commands/list_deprecated_features.js';
-import listFeatureFlags from '../../src/commands/list_feature_flags.js';
-import { DataError } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import enableFeatureFlag from '../../src/commands/enable_feature_flag.ts';
+import listDeprecatedFeatures from '../../src/commands/list_deprecated_features.ts';
+import listFeatureFlags from '../../src/commands/list_feature_flags.ts';
+import { DataError } from '../../src/errors.ts';
+import { requests, rowsOf, runCommand } from './fakes.ts';
 
 const nodes = { 'GET nodes': [{ name: 'rabbit@mq1', running: true }] };
 const known = {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { checkNames } from '../../src/checks/finding.js';
-import { quorumCritical } from '../../src/checks/queue-health/quorum.js';
-import awaitQuorum from '../../src/commands/await_online_quorum_plus_one.js';
-import leaders from '../../src/commands/check_for_quorum_queues_without_an_elected_leader.js';
-import critical from '../../src/commands/check_if_node_is_quorum_critical.js';
-import virtualHosts from '../../src/commands/check_virtual_hosts.js';
-import { failed, healthOf, nodeOf, three } from '../checks/clusters.js';
-import { runCommand } from './fakes.js';
+import { checkNames } from '../../src/checks/finding.ts';
+import { quorumCritical } from '../../src/checks/queue-health/quorum.ts';
+import awaitQuorum from '../../src/commands/await_online_quorum_plus_one.ts';
+import leaders from '../../src/commands/check_for_quorum_queues_without_an_elected_leader.ts';
+import critical from '../../src/commands/check_if_node_is_quorum_critical.ts';
+import virtualHosts from '../../src/commands/check_virtual_hosts.ts';
+import { failed, healthOf, nodeOf, three } from '../checks/clusters.ts';
+import { runCommand } from './fakes.ts';
 
 /** A cluster with two virtual hosts, as a user with permissions in the `open` ones sees it. */
 const seenBy = (tag: string, open: readonly string[]) => ({

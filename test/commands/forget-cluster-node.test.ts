@@ -1,17 +1,17 @@
 import { beforeEach, expect, it, vi } from 'vitest';
-import type { CommandInstance } from '../../src/cli/declaration/command.js';
-import type { NodeToolOptions } from '../../src/cli/declaration/context.js';
-import { invokedTool } from '../../src/cli/process/program.js';
-import { acceptSideEffects } from '../../src/cli/running/loss-gate.js';
-import ForgetClusterNode from '../../src/commands/forget_cluster_node.js';
-import { CheckFailed, Unavailable, UsageError } from '../../src/errors.js';
-import { fakeApi, instanceOf } from './fakes.js';
+import type { CommandInstance } from '../../src/cli/declaration/command.ts';
+import type { NodeToolOptions } from '../../src/cli/declaration/context.ts';
+import { invokedTool } from '../../src/cli/process/program.ts';
+import { acceptSideEffects } from '../../src/cli/running/loss-gate.ts';
+import ForgetClusterNode from '../../src/commands/forget_cluster_node.ts';
+import { CheckFailed, Unavailable, UsageError } from '../../src/errors.ts';
+import { fakeApi, instanceOf } from './fakes.ts';
 
-vi.mock('../../src/cli/process/program.js', async (original) => ({
+vi.mock('../../src/cli/process/program.ts', async (original) => ({
   ...(await original<object>()),
   invokedTool: vi.fn(),
 }));
-vi.mock('../../src/cluster/discovery.js', () => ({
+vi.mock('../../src/cluster/discovery.ts', () => ({
   isRunningViaTool: async ({ runs }: { runs: boolean }) => runs,
   sortedMembersViaTool: (node: { members(): Promise<readonly string[]> }) => node.members(),
 }));

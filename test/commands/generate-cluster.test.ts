@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { run } from '../cli/world.js';
-import { parseValid } from '../output/schemas.js';
+import { run } from '../cli/world.ts';
+import { parseValid } from '../output/schemas.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-generate-'));
 afterAll(() => rmSync(home, { recursive: true }));

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import clientUris from '../../src/commands/generate/client-uris.js';
-import haproxy from '../../src/commands/generate/haproxy.js';
-import nginx from '../../src/commands/generate/nginx.js';
-import prometheus from '../../src/commands/generate/prometheus.js';
-import override from '../../src/commands/generate/systemd-override.js';
-import { type CliError, DataError } from '../../src/errors.js';
-import { alertRules } from '../../src/generate/alert-rules.js';
-import { run } from '../cli/world.js';
-import { clusterOf, listenersOf, three } from '../generate/clusters.js';
-import { instanceOf } from './fakes.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import clientUris from '../../src/commands/generate/client-uris.ts';
+import haproxy from '../../src/commands/generate/haproxy.ts';
+import nginx from '../../src/commands/generate/nginx.ts';
+import prometheus from '../../src/commands/generate/prometheus.ts';
+import override from '../../src/commands/generate/systemd-override.ts';
+import { type CliError, DataError } from '../../src/errors.ts';
+import { alertRules } from '../../src/generate/alert-rules.ts';
+import { run } from '../cli/world.ts';
+import { clusterOf, listenersOf, three } from '../generate/clusters.ts';
+import { instanceOf } from './fakes.ts';
 
 const whole = clusterOf(three.flatMap(listenersOf));
 const balancer = { protocols: undefined, 'bind-address': '0.0.0.0', port: {}, 'max-connections': undefined };

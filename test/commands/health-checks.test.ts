@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
-import checkCertificates from '../../src/commands/check_certificate_expiration.js';
-import quorumCritical from '../../src/commands/check_if_node_is_quorum_critical.js';
-import checkLocalAlarms from '../../src/commands/check_local_alarms.js';
-import checkPortListener from '../../src/commands/check_port_listener.js';
-import checkProtocolListener from '../../src/commands/check_protocol_listener.js';
-import checkRunning from '../../src/commands/check_running.js';
-import checkVirtualHosts from '../../src/commands/check_virtual_hosts.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { booted, instanceOf, runCommand } from './fakes.js';
+import { ApiRefused, ApiUnavailable } from '../../src/api/errors.ts';
+import checkCertificates from '../../src/commands/check_certificate_expiration.ts';
+import quorumCritical from '../../src/commands/check_if_node_is_quorum_critical.ts';
+import checkLocalAlarms from '../../src/commands/check_local_alarms.ts';
+import checkPortListener from '../../src/commands/check_port_listener.ts';
+import checkProtocolListener from '../../src/commands/check_protocol_listener.ts';
+import checkRunning from '../../src/commands/check_running.ts';
+import checkVirtualHosts from '../../src/commands/check_virtual_hosts.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { booted, instanceOf, runCommand } from './fakes.ts';
 
 const failed = (answer: Readonly<Record<string, unknown>>) =>
   new ApiRefused('failed', { status: 503, answer: { status: 'failed', ...answer } });

@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import command, { parseQueueNames } from '../../src/commands/health.js';
-import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/errors.js';
-import { unknownLine } from '../../src/health/report-text.js';
-import { failed, nodeOf, row } from '../checks/clusters.js';
-import { run } from '../cli/world.js';
-import { seeded, textOf } from '../helpers/properties.js';
-import { type Answers, type Given, runCommand } from './fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import command, { parseQueueNames } from '../../src/commands/health.ts';
+import { ConfigError, NotFound, NotPermitted, UsageError } from '../../src/errors.ts';
+import { unknownLine } from '../../src/health/report-text.ts';
+import { failed, nodeOf, row } from '../checks/clusters.ts';
+import { run } from '../cli/world.ts';
+import { seeded, textOf } from '../helpers/properties.ts';
+import { type Answers, type Given, runCommand } from './fakes.ts';
 
 const name = 'rabbit@mq1';
 

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { Config } from '@oclif/core';
 import { beforeAll, expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { CliError } from '../../src/errors.js';
-import { instanceOf } from './fakes.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { CliError } from '../../src/errors.ts';
+import { instanceOf } from './fakes.ts';
 
 /** What the node tools refuse before they connect, and their exit codes; 0 where they continue. */
 const seen: readonly (readonly [code: number, ...argv: string[]])[] = [

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import joinCluster from '../../src/commands/join_cluster.js';
-import { Unavailable } from '../../src/errors.js';
-import { runCommand } from './fakes.js';
+import joinCluster from '../../src/commands/join_cluster.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { runCommand } from './fakes.ts';
 
 const args = { member: 'rabbit@mq0' };
 const running = (rabbitmq_version: string) => ({ 'GET overview': { node: 'rabbit@mq1', rabbitmq_version } });

@@ -1,13 +1,13 @@
 // From 4.4, the users of the HTTP API have no password hash, and a PUT without one removes the password.
 
 import { describe, expect, it } from 'vitest';
-import { withPasswords } from '../../src/api/users.js';
-import changePassword from '../../src/commands/change_password.js';
-import clearPassword from '../../src/commands/clear_password.js';
-import setUserTags from '../../src/commands/set_user_tags.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { ensureAdministrator } from '../../src/operations/create-cluster/users-and-definitions.js';
-import { fakeApi, requests, runCommand, type Seen } from './fakes.js';
+import { withPasswords } from '../../src/api/users.ts';
+import changePassword from '../../src/commands/change_password.ts';
+import clearPassword from '../../src/commands/clear_password.ts';
+import setUserTags from '../../src/commands/set_user_tags.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { ensureAdministrator } from '../../src/operations/create-cluster/users-and-definitions.ts';
+import { fakeApi, requests, runCommand, type Seen } from './fakes.ts';
 
 const hashing_algorithm = 'rabbit_password_hashing_sha512';
 const alice = { name: 'alice', tags: ['management'], has_password: true, hashing_algorithm };

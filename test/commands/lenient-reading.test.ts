@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { textOf } from '../format/printing.js';
-import { type Answers, type Done, runCommand } from './fakes.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { textOf } from '../format/printing.ts';
+import { type Answers, type Done, runCommand } from './fakes.ts';
 
 /** Complete responses of RabbitMQ 4.0.5, with two items per list and without rates. */
 const fixture = join(import.meta.dirname, '../fixtures/http-answers.json');

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import deleteShovel from '../../src/commands/delete_shovel.js';
-import federationStatus from '../../src/commands/federation_status.js';
-import restartLink from '../../src/commands/restart_federation_link.js';
-import restartShovel from '../../src/commands/restart_shovel.js';
-import shovelStatus from '../../src/commands/shovel_status.js';
-import { NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { administrator, requests, rowsOf, runCommand as runAsGiven } from './fakes.js';
+import deleteShovel from '../../src/commands/delete_shovel.ts';
+import federationStatus from '../../src/commands/federation_status.ts';
+import restartLink from '../../src/commands/restart_federation_link.ts';
+import restartShovel from '../../src/commands/restart_shovel.ts';
+import shovelStatus from '../../src/commands/shovel_status.ts';
+import { NotOverHttp, NotPermitted } from '../../src/errors.ts';
+import { administrator, requests, rowsOf, runCommand as runAsGiven } from './fakes.ts';
 
 const runCommand: typeof runAsGiven = (command, given = {}) =>
   runAsGiven(command, { ...given, answers: { ...administrator, ...given.answers } });

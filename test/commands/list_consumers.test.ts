@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { parseJson } from '../../src/api/json.js';
-import listConsumers from '../../src/commands/list_consumers.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { value } from '../../src/format/result.js';
-import { textOf } from '../format/printing.js';
-import { administrator, rowsOf, runCommand } from './fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { parseJson } from '../../src/api/json.ts';
+import listConsumers from '../../src/commands/list_consumers.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { value } from '../../src/format/result.ts';
+import { textOf } from '../format/printing.ts';
+import { administrator, rowsOf, runCommand } from './fakes.ts';
 
 const consumer = { queue: { name: 'q', vhost: '/' }, consumer_tag: 'ctag1', ack_required: true, prefetch_count: 10 };
 const answers = { ...administrator, 'GET consumers/%2F': [consumer] };

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import command from '../../src/commands/list_policies_that_match.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { Tuple } from '../../src/format/erlang/term.js';
-import { runCommand } from './fakes.js';
+import command from '../../src/commands/list_policies_that_match.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { Tuple } from '../../src/format/erlang/term.ts';
+import { runCommand } from './fakes.ts';
 
 const policy = {
   vhost: '/',

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { parseJson } from '../../src/api/json.js';
-import listQueues from '../../src/commands/list_queues.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { value } from '../../src/format/result.js';
-import { api, json, serve } from '../api/servers.js';
-import { textOf } from '../format/printing.js';
-import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
+import { parseJson } from '../../src/api/json.ts';
+import listQueues from '../../src/commands/list_queues.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { value } from '../../src/format/result.ts';
+import { api, json, serve } from '../api/servers.ts';
+import { textOf } from '../format/printing.ts';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.ts';
 
 const route = 'GET queues/%2F';
 const classic = { name: 'c', vhost: '/', type: 'classic', messages: 3, node: 'rabbit@mq1' };

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { run } from '../cli/world.js';
+import { run } from '../cli/world.ts';
 
 // test/amqp/ has the tests with a fake broker.
 

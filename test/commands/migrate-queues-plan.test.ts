@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { withSettingsFile } from '../../src/checks/preflight/advised-settings.js';
-import { withPrefetchWays } from '../../src/checks/preflight/global-prefetch.js';
-import { toStored } from '../../src/checks/preflight/verdict.js';
-import plan from '../../src/commands/migrate-queues/plan.js';
-import { Unavailable } from '../../src/errors.js';
-import type { RoutingExchange } from '../../src/queues/rules/routes.js';
-import { withChoices } from '../../src/runs/migration/plan/choices.js';
-import { planFromSurvey } from '../../src/runs/migration/plan/migration-plan.js';
-import { migrationText } from '../../src/runs/migration/plan/report.js';
-import { measureSpeed, referenceSpeed } from '../../src/runs/migration/plan/speed.js';
-import { type MigrationSurvey, parseSettings, type VhostSurvey } from '../../src/runs/migration/plan/survey.js';
-import type { Selection } from '../../src/runs/migration/plan/vhost-plan.js';
-import { fakeApi, instanceOf } from './fakes.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { withSettingsFile } from '../../src/checks/preflight/advised-settings.ts';
+import { withPrefetchWays } from '../../src/checks/preflight/global-prefetch.ts';
+import { toStored } from '../../src/checks/preflight/verdict.ts';
+import plan from '../../src/commands/migrate-queues/plan.ts';
+import { Unavailable } from '../../src/errors.ts';
+import type { RoutingExchange } from '../../src/queues/rules/routes.ts';
+import { withChoices } from '../../src/runs/migration/plan/choices.ts';
+import { planFromSurvey } from '../../src/runs/migration/plan/migration-plan.ts';
+import { migrationText } from '../../src/runs/migration/plan/report.ts';
+import { measureSpeed, referenceSpeed } from '../../src/runs/migration/plan/speed.ts';
+import { type MigrationSurvey, parseSettings, type VhostSurvey } from '../../src/runs/migration/plan/survey.ts';
+import type { Selection } from '../../src/runs/migration/plan/vhost-plan.ts';
+import { fakeApi, instanceOf } from './fakes.ts';
 
 const orders: Queue = { name: 'orders', durable: true, messages: 10, message_bytes: 1000 };
 const node = {

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { reportedFeatures } from '../../src/checks/features/features.js';
-import { staleMirrorsFinding } from '../../src/checks/queue-health/mirrors.js';
-import { jsonText } from '../../src/cli/flags/input.js';
-import importDefinitions from '../../src/commands/import_definitions.js';
-import setPolicy from '../../src/commands/set_policy.js';
-import { DataError } from '../../src/errors.js';
-import type { HealthReport } from '../../src/health/report.js';
-import { reportText } from '../../src/health/report-text.js';
-import { member } from '../checks/preflight/surveys.js';
-import { administrator, runCommand } from './fakes.js';
+import { reportedFeatures } from '../../src/checks/features/features.ts';
+import { staleMirrorsFinding } from '../../src/checks/queue-health/mirrors.ts';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import importDefinitions from '../../src/commands/import_definitions.ts';
+import setPolicy from '../../src/commands/set_policy.ts';
+import { DataError } from '../../src/errors.ts';
+import type { HealthReport } from '../../src/health/report.ts';
+import { reportText } from '../../src/health/report-text.ts';
+import { member } from '../checks/preflight/surveys.ts';
+import { administrator, runCommand } from './fakes.ts';
 
 const advice = 'rabbitctl migrate-queues plan';
 const definition = { 'ha-mode': 'all' };

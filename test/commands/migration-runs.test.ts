@@ -1,23 +1,23 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseJson, printJson } from '../../src/api/json.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import abort from '../../src/commands/migrate-queues/abort.js';
-import finish from '../../src/commands/migrate-queues/finish.js';
-import history from '../../src/commands/migrate-queues/history.js';
-import resume from '../../src/commands/migrate-queues/resume.js';
-import start from '../../src/commands/migrate-queues/run.js';
-import status from '../../src/commands/migrate-queues/status.js';
-import { localUri, progressText } from '../../src/runs/migration/move.js';
+import { parseJson, printJson } from '../../src/api/json.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import abort from '../../src/commands/migrate-queues/abort.ts';
+import finish from '../../src/commands/migrate-queues/finish.ts';
+import history from '../../src/commands/migrate-queues/history.ts';
+import resume from '../../src/commands/migrate-queues/resume.ts';
+import start from '../../src/commands/migrate-queues/run.ts';
+import status from '../../src/commands/migrate-queues/status.ts';
+import { localUri, progressText } from '../../src/runs/migration/move.ts';
 import {
   type Migration,
   migrationParameter,
   parameterValue,
   readMigrations,
-} from '../../src/runs/migration/plan/record.js';
-import { entersWithoutConnection, localVhostOf, withPause } from '../../src/runs/vhosts/link-uris.js';
-import { run } from '../cli/world.js';
-import { seeded, textOf } from '../helpers/properties.js';
+} from '../../src/runs/migration/plan/record.ts';
+import { entersWithoutConnection, localVhostOf, withPause } from '../../src/runs/vhosts/link-uris.ts';
+import { run } from '../cli/world.ts';
+import { seeded, textOf } from '../helpers/properties.ts';
 
 it.each(['run', 'finish', 'resume', 'abort'])('%s refuses an unknown state before connecting', async (name) => {
   const ran = await run(['migrate-queues', name, '--state-timeout', 'move-ou=5']);

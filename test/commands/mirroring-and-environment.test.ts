@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import check from '../../src/commands/check_if_cluster_has_classic_queue_mirroring_policy.js';
-import environment from '../../src/commands/environment.js';
-import operatorPolicies from '../../src/commands/list_operator_policies_with_classic_queue_mirroring.js';
-import policies from '../../src/commands/list_policies_with_classic_queue_mirroring.js';
-import remove from '../../src/commands/remove_classic_queue_mirroring_from_policies.js';
-import { CheckFailed, NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { Atom, Tuple } from '../../src/format/erlang/term.js';
-import { administrator, requests, runCommand } from './fakes.js';
+import check from '../../src/commands/check_if_cluster_has_classic_queue_mirroring_policy.ts';
+import environment from '../../src/commands/environment.ts';
+import operatorPolicies from '../../src/commands/list_operator_policies_with_classic_queue_mirroring.ts';
+import policies from '../../src/commands/list_policies_with_classic_queue_mirroring.ts';
+import remove from '../../src/commands/remove_classic_queue_mirroring_from_policies.ts';
+import { CheckFailed, NotOverHttp, NotPermitted } from '../../src/errors.ts';
+import { Atom, Tuple } from '../../src/format/erlang/term.ts';
+import { administrator, requests, runCommand } from './fakes.ts';
 
 const policy = (name: string, definition: object) => ({
   vhost: 'a b',

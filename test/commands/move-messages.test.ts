@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { run } from '../cli/world.js';
+import { run } from '../cli/world.ts';
 
 it.each([
   ['--to orders', 'missing name of the source queue'],

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import listCiphers from '../../src/commands/list_ciphers.js';
-import listHashes from '../../src/commands/list_hashes.js';
-import listAttempts from '../../src/commands/list_node_auth_attempt_stats.js';
-import listUnresponsive from '../../src/commands/list_unresponsive_queues.js';
-import reset from '../../src/commands/reset_node_auth_attempt_metrics.js';
-import { NotOverHttp, UsageError } from '../../src/errors.js';
-import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
+import listCiphers from '../../src/commands/list_ciphers.ts';
+import listHashes from '../../src/commands/list_hashes.ts';
+import listAttempts from '../../src/commands/list_node_auth_attempt_stats.ts';
+import listUnresponsive from '../../src/commands/list_unresponsive_queues.ts';
+import reset from '../../src/commands/reset_node_auth_attempt_metrics.ts';
+import { NotOverHttp, UsageError } from '../../src/errors.ts';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.ts';
 
 it('only the node tool reports what Erlang supports and whether a queue responds', async () => {
   for (const command of [listCiphers, listHashes, listUnresponsive])

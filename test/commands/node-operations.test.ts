@@ -2,17 +2,17 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import addNode from '../../src/commands/add-node.js';
-import createCluster from '../../src/commands/create-cluster.js';
-import doctor from '../../src/commands/doctor.js';
-import drainNode from '../../src/commands/drain-node.js';
-import removeNode from '../../src/commands/remove-node.js';
-import repairNode from '../../src/commands/repair-node.js';
-import replaceNode from '../../src/commands/replace-node.js';
-import restartNode from '../../src/commands/restart-node.js';
-import startCluster from '../../src/commands/start-cluster.js';
-import stopCluster from '../../src/commands/stop-cluster.js';
-import { run } from '../cli/world.js';
+import addNode from '../../src/commands/add-node.ts';
+import createCluster from '../../src/commands/create-cluster.ts';
+import doctor from '../../src/commands/doctor.ts';
+import drainNode from '../../src/commands/drain-node.ts';
+import removeNode from '../../src/commands/remove-node.ts';
+import repairNode from '../../src/commands/repair-node.ts';
+import replaceNode from '../../src/commands/replace-node.ts';
+import restartNode from '../../src/commands/restart-node.ts';
+import startCluster from '../../src/commands/start-cluster.ts';
+import stopCluster from '../../src/commands/stop-cluster.ts';
+import { run } from '../cli/world.ts';
 
 const operations = {
   'add-node': addNode,

@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import observer from '../../src/commands/observer.js';
-import postUpgrade from '../../src/commands/post_upgrade.js';
-import remoteShell from '../../src/commands/remote_shell.js';
-import { NotOverHttp } from '../../src/errors.js';
-import { requests, runCommand } from './fakes.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import observer from '../../src/commands/observer.ts';
+import postUpgrade from '../../src/commands/post_upgrade.ts';
+import remoteShell from '../../src/commands/remote_shell.ts';
+import { NotOverHttp } from '../../src/errors.ts';
+import { requests, runCommand } from './fakes.ts';
 
 const folder = join(import.meta.dirname, '../../src/commands');
 const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'));

@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { ApiRefused } from '../../src/api/errors.js';
-import awaitStartup from '../../src/commands/await_startup.js';
-import checkAlarms from '../../src/commands/check_alarms.js';
-import clusterStatus from '../../src/commands/cluster_status.js';
-import forceReset from '../../src/commands/force_reset.js';
-import logTail from '../../src/commands/log_tail.js';
-import logTailStream from '../../src/commands/log_tail_stream.js';
-import onNode from '../../src/commands/on-node.js';
-import ping from '../../src/commands/ping.js';
-import reset from '../../src/commands/reset.js';
-import setClusterName from '../../src/commands/set_cluster_name.js';
-import startApp from '../../src/commands/start_app.js';
-import status from '../../src/commands/status.js';
-import stopApp from '../../src/commands/stop_app.js';
-import version from '../../src/commands/version.js';
-import { NotOverHttp, NotPermitted, Unavailable, UsageError } from '../../src/errors.js';
-import { booted, instanceOf, runCommand } from './fakes.js';
+import { ApiRefused } from '../../src/api/errors.ts';
+import awaitStartup from '../../src/commands/await_startup.ts';
+import checkAlarms from '../../src/commands/check_alarms.ts';
+import clusterStatus from '../../src/commands/cluster_status.ts';
+import forceReset from '../../src/commands/force_reset.ts';
+import logTail from '../../src/commands/log_tail.ts';
+import logTailStream from '../../src/commands/log_tail_stream.ts';
+import onNode from '../../src/commands/on-node.ts';
+import ping from '../../src/commands/ping.ts';
+import reset from '../../src/commands/reset.ts';
+import setClusterName from '../../src/commands/set_cluster_name.ts';
+import startApp from '../../src/commands/start_app.ts';
+import status from '../../src/commands/status.ts';
+import stopApp from '../../src/commands/stop_app.ts';
+import version from '../../src/commands/version.ts';
+import { NotOverHttp, NotPermitted, Unavailable, UsageError } from '../../src/errors.ts';
+import { booted, instanceOf, runCommand } from './fakes.ts';
 
 it.each([
   ['start_app', startApp],

@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
-import { ApiRefused } from '../../src/api/errors.js';
-import addVhost from '../../src/commands/add_vhost.js';
-import clearUserLimits from '../../src/commands/clear_user_limits.js';
-import decode from '../../src/commands/decode.js';
-import deleteQueue from '../../src/commands/delete_queue.js';
-import encode from '../../src/commands/encode.js';
-import importDefinitions from '../../src/commands/import_definitions.js';
-import listQueues from '../../src/commands/list_queues.js';
-import listUserLimits from '../../src/commands/list_user_limits.js';
-import listVhosts from '../../src/commands/list_vhosts.js';
-import restartFederationLink from '../../src/commands/restart_federation_link.js';
-import restartShovel from '../../src/commands/restart_shovel.js';
-import setUserLimits from '../../src/commands/set_user_limits.js';
-import { NotOverHttp, UsageError } from '../../src/errors.js';
-import { administrator, type Given, instanceOf, rowsOf, runCommand } from './fakes.js';
+import { ApiRefused } from '../../src/api/errors.ts';
+import addVhost from '../../src/commands/add_vhost.ts';
+import clearUserLimits from '../../src/commands/clear_user_limits.ts';
+import decode from '../../src/commands/decode.ts';
+import deleteQueue from '../../src/commands/delete_queue.ts';
+import encode from '../../src/commands/encode.ts';
+import importDefinitions from '../../src/commands/import_definitions.ts';
+import listQueues from '../../src/commands/list_queues.ts';
+import listUserLimits from '../../src/commands/list_user_limits.ts';
+import listVhosts from '../../src/commands/list_vhosts.ts';
+import restartFederationLink from '../../src/commands/restart_federation_link.ts';
+import restartShovel from '../../src/commands/restart_shovel.ts';
+import setUserLimits from '../../src/commands/set_user_limits.ts';
+import { NotOverHttp, UsageError } from '../../src/errors.ts';
+import { administrator, type Given, instanceOf, rowsOf, runCommand } from './fakes.ts';
 
 const rabbitmq = '3.8.9';
 /** The answer to a write to an unknown route. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import startNode from '../../src/commands/start-node.js';
-import stopNode from '../../src/commands/stop-node.js';
-import { run } from '../cli/world.js';
+import startNode from '../../src/commands/start-node.ts';
+import stopNode from '../../src/commands/stop-node.ts';
+import { run } from '../cli/world.ts';
 
 // test/hosts/second-broker.test.ts tests these commands on real brokers.
 test.each(Object.entries({ 'start-node': startNode, 'stop-node': stopNode }))(

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import outputSchema from '../../src/commands/output-schema.js';
-import { run } from '../cli/world.js';
-import { ajv } from '../output/schemas.js';
+import outputSchema from '../../src/commands/output-schema.ts';
+import { run } from '../cli/world.ts';
+import { ajv } from '../output/schemas.ts';
 
 it('prints a schema that refuses other keys and types, without reading the settings', async () => {
   const { stdout } = await run(['output-schema', 'list_queues'], { env: { RABBITCTL_CONFIG: '/nonexistent' } });

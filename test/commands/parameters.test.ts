@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest';
-import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
-import { parseJson, printJson } from '../../src/api/json.js';
-import { jsonText } from '../../src/cli/flags/input.js';
-import clearGlobalParameter from '../../src/commands/clear_global_parameter.js';
-import clearOperatorPolicy from '../../src/commands/clear_operator_policy.js';
-import clearParameter from '../../src/commands/clear_parameter.js';
-import listGlobalParameters from '../../src/commands/list_global_parameters.js';
-import listOperatorPolicies from '../../src/commands/list_operator_policies.js';
-import listParameters from '../../src/commands/list_parameters.js';
-import setGlobalParameter from '../../src/commands/set_global_parameter.js';
-import setOperatorPolicy from '../../src/commands/set_operator_policy.js';
-import setParameter from '../../src/commands/set_parameter.js';
-import { DataError, NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { Atom } from '../../src/format/erlang/term.js';
-import { administrator, instanceOf, rowsOf, runCommand } from './fakes.js';
+import { ApiRefused, ApiUnavailable } from '../../src/api/errors.ts';
+import { parseJson, printJson } from '../../src/api/json.ts';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import clearGlobalParameter from '../../src/commands/clear_global_parameter.ts';
+import clearOperatorPolicy from '../../src/commands/clear_operator_policy.ts';
+import clearParameter from '../../src/commands/clear_parameter.ts';
+import listGlobalParameters from '../../src/commands/list_global_parameters.ts';
+import listOperatorPolicies from '../../src/commands/list_operator_policies.ts';
+import listParameters from '../../src/commands/list_parameters.ts';
+import setGlobalParameter from '../../src/commands/set_global_parameter.ts';
+import setOperatorPolicy from '../../src/commands/set_operator_policy.ts';
+import setParameter from '../../src/commands/set_parameter.ts';
+import { DataError, NotOverHttp, NotPermitted } from '../../src/errors.ts';
+import { Atom } from '../../src/format/erlang/term.ts';
+import { administrator, instanceOf, rowsOf, runCommand } from './fakes.ts';
 
 describe('DELETE of a missing object gives 404, but the node tool has its own exit code', () => {
   it.each([

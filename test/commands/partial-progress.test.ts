@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import addVhost from '../../src/commands/add_vhost.js';
-import closeAllConnections from '../../src/commands/close_all_connections.js';
-import deleteExchange from '../../src/commands/delete_exchange.js';
-import setPermissionsGlobally from '../../src/commands/set_permissions_globally.js';
-import { DataError, Interrupted, NotOverHttp, NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
-import { requests, runCommand } from './fakes.js';
+import addVhost from '../../src/commands/add_vhost.ts';
+import closeAllConnections from '../../src/commands/close_all_connections.ts';
+import deleteExchange from '../../src/commands/delete_exchange.ts';
+import setPermissionsGlobally from '../../src/commands/set_permissions_globally.ts';
+import { DataError, Interrupted, NotOverHttp, NotPermitted, TimedOut, Unavailable } from '../../src/errors.ts';
+import { requests, runCommand } from './fakes.ts';
 
 const interrupted = new Interrupted('interrupted');
 

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { parseJson, printJson } from '../../src/api/json.js';
-import { jsonText } from '../../src/cli/flags/input.js';
-import clearPolicy from '../../src/commands/clear_policy.js';
-import listPermissions from '../../src/commands/list_permissions.js';
-import listPolicies from '../../src/commands/list_policies.js';
-import setPermissions from '../../src/commands/set_permissions.js';
-import setPolicy from '../../src/commands/set_policy.js';
-import { DataError, NotFound } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { parseJson, printJson } from '../../src/api/json.ts';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import clearPolicy from '../../src/commands/clear_policy.ts';
+import listPermissions from '../../src/commands/list_permissions.ts';
+import listPolicies from '../../src/commands/list_policies.ts';
+import setPermissions from '../../src/commands/set_permissions.ts';
+import setPolicy from '../../src/commands/set_policy.ts';
+import { DataError, NotFound } from '../../src/errors.ts';
+import { requests, rowsOf, runCommand } from './fakes.ts';
 
 describe('set_permissions', () => {
   const args = { username: 'alice', configure: '^a', write: '.*', read: '' };

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import listAmqp10 from '../../src/commands/list_amqp10_connections.js';
-import listMqtt from '../../src/commands/list_mqtt_connections.js';
-import listStomp from '../../src/commands/list_stomp_connections.js';
-import listStreamConnections from '../../src/commands/list_stream_connections.js';
-import listGroups from '../../src/commands/list_stream_consumer_groups.js';
-import listStreamConsumers from '../../src/commands/list_stream_consumers.js';
-import listGroupConsumers from '../../src/commands/list_stream_group_consumers.js';
-import listStreamPublishers from '../../src/commands/list_stream_publishers.js';
-import listStreamTracking from '../../src/commands/list_stream_tracking.js';
-import listWebMqtt from '../../src/commands/list_web_mqtt_connections.js';
-import { DataError, NotOverHttp, UsageError } from '../../src/errors.js';
-import { administrator, instanceOf, rowsOf, runCommand } from './fakes.js';
+import listAmqp10 from '../../src/commands/list_amqp10_connections.ts';
+import listMqtt from '../../src/commands/list_mqtt_connections.ts';
+import listStomp from '../../src/commands/list_stomp_connections.ts';
+import listStreamConnections from '../../src/commands/list_stream_connections.ts';
+import listGroups from '../../src/commands/list_stream_consumer_groups.ts';
+import listStreamConsumers from '../../src/commands/list_stream_consumers.ts';
+import listGroupConsumers from '../../src/commands/list_stream_group_consumers.ts';
+import listStreamPublishers from '../../src/commands/list_stream_publishers.ts';
+import listStreamTracking from '../../src/commands/list_stream_tracking.ts';
+import listWebMqtt from '../../src/commands/list_web_mqtt_connections.ts';
+import { DataError, NotOverHttp, UsageError } from '../../src/errors.ts';
+import { administrator, instanceOf, rowsOf, runCommand } from './fakes.ts';
 
 const answers = {
   ...administrator,

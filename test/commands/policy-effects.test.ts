@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import clearPolicy from '../../src/commands/clear_policy.js';
-import { planPolicyUpdates } from '../../src/definitions/policy-updates.js';
-import { previewPolicy } from '../../src/definitions/single-policy.js';
-import { type Answers, fakeApi, requests, runCommand } from './fakes.js';
+import clearPolicy from '../../src/commands/clear_policy.ts';
+import { planPolicyUpdates } from '../../src/definitions/policy-updates.ts';
+import { previewPolicy } from '../../src/definitions/single-policy.ts';
+import { type Answers, fakeApi, requests, runCommand } from './fakes.ts';
 
 const keepDead = {
   vhost: '/',

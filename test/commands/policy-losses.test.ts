@@ -1,18 +1,18 @@
 import { describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../src/async/clock.js';
-import { unreadPolicies } from '../../src/changes/policy-writes.js';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import { jsonText } from '../../src/cli/flags/input.js';
-import clearOperatorPolicy from '../../src/commands/clear_operator_policy.js';
-import clearParameter from '../../src/commands/clear_parameter.js';
-import clearPolicy from '../../src/commands/clear_policy.js';
-import removeMirroring from '../../src/commands/remove_classic_queue_mirroring_from_policies.js';
-import setOperatorPolicy from '../../src/commands/set_operator_policy.js';
-import setParameter from '../../src/commands/set_parameter.js';
-import setPolicy from '../../src/commands/set_policy.js';
-import updatePolicy from '../../src/commands/update_policy.js';
-import { NotOverHttp, TimedOut } from '../../src/errors.js';
-import { type Answers, fakeApi, instanceOf, requests, runCommand, type Seen } from './fakes.js';
+import { systemClock } from '../../src/async/clock.ts';
+import { unreadPolicies } from '../../src/changes/policy-writes.ts';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import clearOperatorPolicy from '../../src/commands/clear_operator_policy.ts';
+import clearParameter from '../../src/commands/clear_parameter.ts';
+import clearPolicy from '../../src/commands/clear_policy.ts';
+import removeMirroring from '../../src/commands/remove_classic_queue_mirroring_from_policies.ts';
+import setOperatorPolicy from '../../src/commands/set_operator_policy.ts';
+import setParameter from '../../src/commands/set_parameter.ts';
+import setPolicy from '../../src/commands/set_policy.ts';
+import updatePolicy from '../../src/commands/update_policy.ts';
+import { NotOverHttp, TimedOut } from '../../src/errors.ts';
+import { type Answers, fakeApi, instanceOf, requests, runCommand, type Seen } from './fakes.ts';
 
 const policy = (name: string, priority: number, definition: object) => ({
   ...{ vhost: '/', name, priority, definition },

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { ApiUnavailable } from '../../src/api/errors.js';
-import { jsonText } from '../../src/cli/flags/input.js';
-import { pattern } from '../../src/cli/flags/topology.js';
-import declareBinding from '../../src/commands/declare_binding.js';
-import declareExchange from '../../src/commands/declare_exchange.js';
-import declareQueue from '../../src/commands/declare_queue.js';
-import deleteBinding from '../../src/commands/delete_binding.js';
-import deleteExchange from '../../src/commands/delete_exchange.js';
-import getMessages from '../../src/commands/get_messages.js';
-import publishMessage from '../../src/commands/publish_message.js';
-import { NotFound, NotPermitted, UsageError } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import { jsonText } from '../../src/cli/flags/input.ts';
+import { pattern } from '../../src/cli/flags/topology.ts';
+import declareBinding from '../../src/commands/declare_binding.ts';
+import declareExchange from '../../src/commands/declare_exchange.ts';
+import declareQueue from '../../src/commands/declare_queue.ts';
+import deleteBinding from '../../src/commands/delete_binding.ts';
+import deleteExchange from '../../src/commands/delete_exchange.ts';
+import getMessages from '../../src/commands/get_messages.ts';
+import publishMessage from '../../src/commands/publish_message.ts';
+import { NotFound, NotPermitted, UsageError } from '../../src/errors.ts';
+import { requests, rowsOf, runCommand } from './fakes.ts';
 
 const crash = new ApiUnavailable('server', 'mq1 failed to answer: HTTP 500', { reached: true, status: 500 });
 

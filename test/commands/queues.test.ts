@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import deleteQueue from '../../src/commands/delete_queue.js';
-import purgeQueue from '../../src/commands/purge_queue.js';
-import { DataError, NotOverHttp, NotPermitted, TimedOut } from '../../src/errors.js';
-import { requests, runCommand, type Seen } from './fakes.js';
+import deleteQueue from '../../src/commands/delete_queue.ts';
+import purgeQueue from '../../src/commands/purge_queue.ts';
+import { DataError, NotOverHttp, NotPermitted, TimedOut } from '../../src/errors.ts';
+import { requests, runCommand, type Seen } from './fakes.ts';
 
 const locked = new DataError("RESOURCE_LOCKED - cannot obtain exclusive access to locked queue 'q' in vhost '/'");
 const administrator = { name: 'ops', tags: ['administrator'] };

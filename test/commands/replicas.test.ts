@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { ApiRefused } from '../../src/api/errors.js';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import addMember from '../../src/commands/add_member.js';
-import cancelSyncQueue from '../../src/commands/cancel_sync_queue.js';
-import deleteMember from '../../src/commands/delete_member.js';
-import grow from '../../src/commands/grow.js';
-import quorumStatus from '../../src/commands/quorum_status.js';
-import rebalance from '../../src/commands/rebalance.js';
-import shrink from '../../src/commands/shrink.js';
-import streamStatus from '../../src/commands/stream_status.js';
-import syncQueue from '../../src/commands/sync_queue.js';
-import { DataError, NotOverHttp, UsageError } from '../../src/errors.js';
-import { requests, rowsOf, runCommand } from './fakes.js';
+import { ApiRefused } from '../../src/api/errors.ts';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import addMember from '../../src/commands/add_member.ts';
+import cancelSyncQueue from '../../src/commands/cancel_sync_queue.ts';
+import deleteMember from '../../src/commands/delete_member.ts';
+import grow from '../../src/commands/grow.ts';
+import quorumStatus from '../../src/commands/quorum_status.ts';
+import rebalance from '../../src/commands/rebalance.ts';
+import shrink from '../../src/commands/shrink.ts';
+import streamStatus from '../../src/commands/stream_status.ts';
+import syncQueue from '../../src/commands/sync_queue.ts';
+import { DataError, NotOverHttp, UsageError } from '../../src/errors.ts';
+import { requests, rowsOf, runCommand } from './fakes.ts';
 
 const adding = 'POST queues/quorum/%2F/q/replicas/add';
 const nodes = {

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import command from '../../src/commands/rolling-restart.js';
-import { run } from '../cli/world.js';
+import command from '../../src/commands/rolling-restart.ts';
+import { run } from '../cli/world.ts';
 
 describe('rolling-restart', () => {
   it('declares no upgrade flags', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import command from '../../src/commands/rolling-upgrade.js';
-import { run } from '../cli/world.js';
+import command from '../../src/commands/rolling-upgrade.ts';
+import { run } from '../cli/world.ts';
 
 describe('rolling-upgrade', () => {
   it('has its own prompts, and stops cleanly on Ctrl-C', () => {

@@ -2,10 +2,10 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import settings from '../../src/commands/settings.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { run } from '../cli/world.js';
-import { runCommand } from './fakes.js';
+import settings from '../../src/commands/settings.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { run } from '../cli/world.ts';
+import { runCommand } from './fakes.ts';
 
 it('shows each value with its origin, but no password', async () => {
   const env = { RABBITCTL_PASSWORD: 's3cret', RABBITCTL_USERNAME: 'ops' };

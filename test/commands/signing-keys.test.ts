@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import addSigningKey from '../../src/commands/add_signing_key.js';
-import addUaaKey from '../../src/commands/add_uaa_key.js';
-import { nodeTool } from '../cli/own-tool.js';
-import { run } from '../cli/world.js';
+import addSigningKey from '../../src/commands/add_signing_key.ts';
+import addUaaKey from '../../src/commands/add_uaa_key.ts';
+import { nodeTool } from '../cli/own-tool.ts';
+import { run } from '../cli/world.ts';
 
 const key = '{"kty":"oct","k":"c2VjcmV0"}';
 const nowhere = 'http://127.0.0.1:1';

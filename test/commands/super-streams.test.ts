@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { AccessRefused, ApiRefused } from '../../src/api/errors.js';
-import addSuperStream, { superStreamArguments } from '../../src/commands/add_super_stream.js';
-import { DataError, NotOverHttp } from '../../src/errors.js';
-import { administrator, runCommand } from './fakes.js';
+import { AccessRefused, ApiRefused } from '../../src/api/errors.ts';
+import addSuperStream, { superStreamArguments } from '../../src/commands/add_super_stream.ts';
+import { DataError, NotOverHttp } from '../../src/errors.ts';
+import { administrator, runCommand } from './fakes.ts';
 
 const path = 'PUT stream/super-streams/a%20b/or%2Fders';
 const add = (flags: object = {}, answer: unknown = undefined, rabbitmq = '4.1.1') =>

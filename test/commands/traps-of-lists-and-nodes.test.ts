@@ -1,25 +1,25 @@
 import { expect, it } from 'vitest';
-import { AccessRefused } from '../../src/api/errors.js';
-import { path } from '../../src/api/management-api.js';
-import closeConnection from '../../src/commands/close_connection.js';
-import drain from '../../src/commands/drain.js';
-import exportDefinitions from '../../src/commands/export_definitions.js';
-import getMessages from '../../src/commands/get_messages.js';
-import grow from '../../src/commands/grow.js';
-import importDefinitions from '../../src/commands/import_definitions.js';
-import listChannels from '../../src/commands/list_channels.js';
-import listConnections from '../../src/commands/list_connections.js';
-import listQueues from '../../src/commands/list_queues.js';
-import listVhosts from '../../src/commands/list_vhosts.js';
-import purgeQueue from '../../src/commands/purge_queue.js';
-import rebalance from '../../src/commands/rebalance.js';
-import resumeListeners from '../../src/commands/resume_listeners.js';
-import revive from '../../src/commands/revive.js';
-import shrink from '../../src/commands/shrink.js';
-import suspendListeners from '../../src/commands/suspend_listeners.js';
-import { NotOverHttp, NotPermitted } from '../../src/errors.js';
-import { api, json, serve } from '../api/servers.js';
-import { administrator, requests, rowsOf, runCommand } from './fakes.js';
+import { AccessRefused } from '../../src/api/errors.ts';
+import { path } from '../../src/api/management-api.ts';
+import closeConnection from '../../src/commands/close_connection.ts';
+import drain from '../../src/commands/drain.ts';
+import exportDefinitions from '../../src/commands/export_definitions.ts';
+import getMessages from '../../src/commands/get_messages.ts';
+import grow from '../../src/commands/grow.ts';
+import importDefinitions from '../../src/commands/import_definitions.ts';
+import listChannels from '../../src/commands/list_channels.ts';
+import listConnections from '../../src/commands/list_connections.ts';
+import listQueues from '../../src/commands/list_queues.ts';
+import listVhosts from '../../src/commands/list_vhosts.ts';
+import purgeQueue from '../../src/commands/purge_queue.ts';
+import rebalance from '../../src/commands/rebalance.ts';
+import resumeListeners from '../../src/commands/resume_listeners.ts';
+import revive from '../../src/commands/revive.ts';
+import shrink from '../../src/commands/shrink.ts';
+import suspendListeners from '../../src/commands/suspend_listeners.ts';
+import { NotOverHttp, NotPermitted } from '../../src/errors.ts';
+import { api, json, serve } from '../api/servers.ts';
+import { administrator, requests, rowsOf, runCommand } from './fakes.ts';
 
 // Each title begins with a behaviour of RabbitMQ's HTTP API that makes a plain request give a wrong result.
 

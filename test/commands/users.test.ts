@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import addUser from '../../src/commands/add_user.js';
-import deleteUser from '../../src/commands/delete_user.js';
-import listUsers from '../../src/commands/list_users.js';
-import { DataError, NotFound } from '../../src/errors.js';
-import { Atom } from '../../src/format/erlang/term.js';
-import { instanceOf, requests, rowsOf, runCommand } from './fakes.js';
+import addUser from '../../src/commands/add_user.ts';
+import deleteUser from '../../src/commands/delete_user.ts';
+import listUsers from '../../src/commands/list_users.ts';
+import { DataError, NotFound } from '../../src/errors.ts';
+import { Atom } from '../../src/format/erlang/term.ts';
+import { instanceOf, requests, rowsOf, runCommand } from './fakes.ts';
 
 describe('add_user', () => {
   const args = { username: 'alice', password: 's3cret' };

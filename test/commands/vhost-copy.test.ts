@@ -1,12 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
-import { importedLinkVerdicts } from '../../src/checks/preflight/imported-links.js';
-import { invokedTool } from '../../src/cli/process/program.js';
-import { parseDefinitions } from '../../src/definitions/read-definitions.js';
-import { type Answer, broker } from '../cli/broker.js';
-import { run } from '../cli/world.js';
-import { fakeApi } from './fakes.js';
+import { importedLinkVerdicts } from '../../src/checks/preflight/imported-links.ts';
+import { invokedTool } from '../../src/cli/process/program.ts';
+import { parseDefinitions } from '../../src/definitions/read-definitions.ts';
+import { type Answer, broker } from '../cli/broker.ts';
+import { run } from '../cli/world.ts';
+import { fakeApi } from './fakes.ts';
 
-vi.mock('../../src/cli/process/program.js', async (original) => ({
+vi.mock('../../src/cli/process/program.ts', async (original) => ({
   ...(await original<object>()),
   invokedTool: vi.fn(),
 }));

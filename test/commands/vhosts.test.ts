@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { ApiRefused, ApiUnavailable } from '../../src/api/errors.js';
-import addVhost from '../../src/commands/add_vhost.js';
-import deleteVhost from '../../src/commands/delete_vhost.js';
-import listVhosts from '../../src/commands/list_vhosts.js';
-import { CheckFailed, DataError, NotFound, NotOverHttp, NotPermitted, Unavailable } from '../../src/errors.js';
-import { administrator, instanceOf, requests, rowsOf, runCommand } from './fakes.js';
+import { ApiRefused, ApiUnavailable } from '../../src/api/errors.ts';
+import addVhost from '../../src/commands/add_vhost.ts';
+import deleteVhost from '../../src/commands/delete_vhost.ts';
+import listVhosts from '../../src/commands/list_vhosts.ts';
+import { CheckFailed, DataError, NotFound, NotOverHttp, NotPermitted, Unavailable } from '../../src/errors.ts';
+import { administrator, instanceOf, requests, rowsOf, runCommand } from './fakes.ts';
 
 describe('add_vhost', () => {
   const whoami = { 'GET whoami': { name: 'ops' } };

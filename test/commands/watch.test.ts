@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import watch from '../../src/commands/watch.js';
-import { CliError, Interrupted, UsageError } from '../../src/errors.js';
-import { run } from '../cli/world.js';
-import { fakeCluster, fakeNode } from '../watch/clusters.js';
-import { record } from '../watch/records.js';
-import { instanceOf } from './fakes.js';
+import watch from '../../src/commands/watch.ts';
+import { CliError, Interrupted, UsageError } from '../../src/errors.ts';
+import { run } from '../cli/world.ts';
+import { fakeCluster, fakeNode } from '../watch/clusters.ts';
+import { record } from '../watch/records.ts';
+import { instanceOf } from './fakes.ts';
 
 const name = 'rabbit@mq1';
 const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-watch-'));

@@ -1,7 +1,7 @@
 import { createServer, type RequestListener } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { Issued } from '../api/certificates.js';
+import type { Issued } from '../api/certificates.ts';
 
 /** A request to the fake token server: its path, the client named in its header, and its form. */
 export interface Asked {

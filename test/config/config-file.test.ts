@@ -2,9 +2,9 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { defaultConfigFile, readConfig } from '../../src/config/config-file.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { type CliError, ConfigError } from '../../src/errors.js';
+import { defaultConfigFile, readConfig } from '../../src/config/config-file.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { type CliError, ConfigError } from '../../src/errors.ts';
 
 const errors: Readonly<Record<string, readonly [text: string, says: string]>> = {
   'a syntax error': ['a = 1\nb = "x\n', 'c.toml:2:7: control characters are not allowed in strings'],

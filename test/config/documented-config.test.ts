@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { resolveSettings } from '../../src/config/settings.js';
-import { root } from '../surface/source-imports.js';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { resolveSettings } from '../../src/config/settings.ts';
+import { root } from '../surface/source-imports.ts';
 
 interface Block {
   readonly page: string;

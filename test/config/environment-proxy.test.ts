@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { environmentProxy } from '../../src/config/flags-and-env.js';
+import { environmentProxy } from '../../src/config/flags-and-env.ts';
 
 const both = { HTTPS_PROXY: 'http://secure:3128', http_proxy: 'plain:3128' };
 

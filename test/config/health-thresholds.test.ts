@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { settingsReport } from '../../src/commands/settings.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { parseThreshold, resolveThreshold } from '../../src/config/health-thresholds.js';
-import { resolveSettings } from '../../src/config/settings.js';
+import { settingsReport } from '../../src/commands/settings.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { parseThreshold, resolveThreshold } from '../../src/config/health-thresholds.ts';
+import { resolveSettings } from '../../src/config/settings.ts';
 
 test.each([
   ['80', [80]],

@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { openCluster } from '../../src/cluster/open.js';
-import { emptyConfig } from '../../src/config/config-file.js';
-import { parseEnvConf } from '../../src/config/local-broker.js';
-import { resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
-import { Unavailable } from '../../src/errors.js';
-import { fakeApi } from '../commands/fakes.js';
-import { seeded } from '../helpers/properties.js';
+import { openCluster } from '../../src/cluster/open.ts';
+import { emptyConfig } from '../../src/config/config-file.ts';
+import { parseEnvConf } from '../../src/config/local-broker.ts';
+import { resolveSettings, type SettingsFlags } from '../../src/config/settings.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { fakeApi } from '../commands/fakes.ts';
+import { seeded } from '../helpers/properties.ts';
 
 test.each([
   ['# NODENAME=rabbit\n', undefined, false],

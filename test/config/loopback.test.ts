@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isLocalhost, isLoopback } from '../../src/config/addresses.js';
+import { isLocalhost, isLoopback } from '../../src/config/addresses.ts';
 
 it.each([
   ['localhost', true, true],

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { NoTokenNow } from '../../src/api/errors.js';
-import { Interrupted, UsageError } from '../../src/errors.js';
-import { given, refusing } from './authorization-server.js';
-import { failing, person, run, secretFree, server } from './oauth-run.js';
+import { NoTokenNow } from '../../src/api/errors.ts';
+import { Interrupted, UsageError } from '../../src/errors.ts';
+import { given, refusing } from './authorization-server.ts';
+import { failing, person, run, secretFree, server } from './oauth-run.ts';
 
 const deviceGrant = 'urn:ietf:params:oauth:grant-type:device_code';
 const atTerminal = { askSecret: async () => 'nothing is asked here' };

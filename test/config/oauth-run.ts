@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, expect } from 'vitest';
-import type { OAuthClient } from '../../src/config/layer.js';
-import { Tokens } from '../../src/config/secrets.js';
-import type { ProcessContext } from '../../src/config/settings.js';
-import { authorizationServer } from './authorization-server.js';
+import type { OAuthClient } from '../../src/config/layer.ts';
+import { Tokens } from '../../src/config/secrets.ts';
+import type { ProcessContext } from '../../src/config/settings.ts';
+import { authorizationServer } from './authorization-server.ts';
 
 export const origin = 'clusters.prod in c.toml:3';
 export const secrets = ['cl1ent s3cret', 'acc3ss-one', 'acc3ss-two', 'r3fresh', 'd3vice'];

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { path } from '../../src/api/management-api.js';
-import { TokenServer } from '../../src/config/oauth-server.js';
-import { deviceLogin } from '../../src/config/oauth-token.js';
-import type { ProcessContext } from '../../src/config/settings.js';
-import { open, startBroker, three } from '../cluster/opened.js';
-import { authorizationServer, given, refusing } from './authorization-server.js';
+import { path } from '../../src/api/management-api.ts';
+import { TokenServer } from '../../src/config/oauth-server.ts';
+import { deviceLogin } from '../../src/config/oauth-token.ts';
+import type { ProcessContext } from '../../src/config/settings.ts';
+import { open, startBroker, three } from '../cluster/opened.ts';
+import { authorizationServer, given, refusing } from './authorization-server.ts';
 
 const surroundings: ProcessContext = { env: {}, warn: () => {}, askSecret: async () => 'nothing is asked here' };
 const device = [200, { device_code: 'd', user_code: 'WDJB-MJHT', verification_uri: 'https://sso', interval: 0.05 }];

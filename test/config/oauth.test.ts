@@ -2,13 +2,13 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { NoTokenNow } from '../../src/api/errors.js';
-import type { Tokens } from '../../src/config/secrets.js';
-import { ConfigError, NotPermitted } from '../../src/errors.js';
-import { Authority } from '../api/certificates.js';
-import { skipWithout } from '../helpers/skipping.js';
-import { given, refusing } from './authorization-server.js';
-import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.js';
+import { NoTokenNow } from '../../src/api/errors.ts';
+import type { Tokens } from '../../src/config/secrets.ts';
+import { ConfigError, NotPermitted } from '../../src/errors.ts';
+import { Authority } from '../api/certificates.ts';
+import { skipWithout } from '../helpers/skipping.ts';
+import { given, refusing } from './authorization-server.ts';
+import { failing, home, kept, origin, run, secretFree, server, service } from './oauth-run.ts';
 
 describe('client credentials', () => {
   it('are exchanged for a token, which is cached in a private file', async () => {

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { cacheDirectory } from '../../src/config/private-file.js';
-import { json, serve } from '../api/servers.js';
-import { broker } from '../cli/broker.js';
-import { run, World } from '../cli/world.js';
-import { savedForms, utf16 } from '../helpers/saved-text.js';
+import { cacheDirectory } from '../../src/config/private-file.ts';
+import { json, serve } from '../api/servers.ts';
+import { broker } from '../cli/broker.ts';
+import { run, World } from '../cli/world.ts';
+import { savedForms, utf16 } from '../helpers/saved-text.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'rabbitctl-saved-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -2,9 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { PasswordSource } from '../../src/config/layer.js';
-import { type PasswordInputs, Passwords } from '../../src/config/secrets.js';
-import { ConfigError, UsageError } from '../../src/errors.js';
+import type { PasswordSource } from '../../src/config/layer.ts';
+import { type PasswordInputs, Passwords } from '../../src/config/secrets.ts';
+import { ConfigError, UsageError } from '../../src/errors.ts';
 
 let folder: string;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { settingsReport } from '../../src/commands/settings.js';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { type Environment, resolveSettings, type SettingsFlags } from '../../src/config/settings.js';
+import { settingsReport } from '../../src/commands/settings.ts';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { type Environment, resolveSettings, type SettingsFlags } from '../../src/config/settings.ts';
 
 const file = `[clusters.prod]
 nodes = ["rabbit@mq1", "rabbit@mq2"]

@@ -5,10 +5,10 @@ import {
   compareUntilAborted,
   differencesJson,
   differencesText,
-} from '../../src/definitions/differences.js';
-import { jsonPieces } from '../../src/definitions/lazy-list.js';
-import { hashPassword } from '../../src/definitions/password-hash.js';
-import { parseDefinitions, requireDefinitions } from '../../src/definitions/read-definitions.js';
+} from '../../src/definitions/differences.ts';
+import { jsonPieces } from '../../src/definitions/lazy-list.ts';
+import { hashPassword } from '../../src/definitions/password-hash.ts';
+import { parseDefinitions, requireDefinitions } from '../../src/definitions/read-definitions.ts';
 
 const readDefinitions = (...input: Parameters<typeof parseDefinitions>) =>
   requireDefinitions(parseDefinitions(...input)).objects;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { dryRunJson, dryRunLines } from '../../src/definitions/dry-run.js';
-import { findObstacles } from '../../src/definitions/import-obstacles.js';
-import { findImportMismatches, previewImport } from '../../src/definitions/import-preview.js';
-import { jsonPieces } from '../../src/definitions/lazy-list.js';
-import { parseDefinitions } from '../../src/definitions/read-definitions.js';
+import { dryRunJson, dryRunLines } from '../../src/definitions/dry-run.ts';
+import { findObstacles } from '../../src/definitions/import-obstacles.ts';
+import { findImportMismatches, previewImport } from '../../src/definitions/import-preview.ts';
+import { jsonPieces } from '../../src/definitions/lazy-list.ts';
+import { parseDefinitions } from '../../src/definitions/read-definitions.ts';
 
 const read = (definitions: object) => parseDefinitions(JSON.stringify(definitions), 'file').objects;
 const policy = (priority: number) => ({ vhost: '/', name: 'p', pattern: '.*', definition: { expires: 1 }, priority });

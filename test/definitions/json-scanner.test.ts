@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { DefinedObjects } from '../../src/definitions/defined-objects.js';
-import { JsonScanner, JsonSyntaxError } from '../../src/definitions/json-scanner.js';
-import { between, position, seeded, textOf } from '../helpers/properties.js';
+import { DefinedObjects } from '../../src/definitions/defined-objects.ts';
+import { JsonScanner, JsonSyntaxError } from '../../src/definitions/json-scanner.ts';
+import { between, position, seeded, textOf } from '../helpers/properties.ts';
 
 /** Returns the members that the scanner reports, or the hint of its error. */
 function scan(text: string, step = text.length): Record<string, unknown> | string {

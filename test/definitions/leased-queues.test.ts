@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ManagementApi } from '../../src/api/management-api.js';
-import { findMirroringPolicies, lackWarnings } from '../../src/definitions/mirroring-policies.js';
+import type { ManagementApi } from '../../src/api/management-api.ts';
+import { findMirroringPolicies, lackWarnings } from '../../src/definitions/mirroring-policies.ts';
 
 it.each(['monitoring', 'policymaker'])(
   'an upgrade neither waits for the conversion of a queue with expires, nor hides that it loses its mirrors (%s)',

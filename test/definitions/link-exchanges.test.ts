@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { findImportMismatches, previewImport } from '../../src/definitions/import-preview.js';
-import { parseDefinitions } from '../../src/definitions/read-definitions.js';
-import { findMissingDefinitions } from '../../src/operations/create-cluster/users-and-definitions.js';
-import { isImported, keptObjectLines, previewWithoutLinks } from '../../src/operations/restore/survey.js';
+import { findImportMismatches, previewImport } from '../../src/definitions/import-preview.ts';
+import { parseDefinitions } from '../../src/definitions/read-definitions.ts';
+import { findMissingDefinitions } from '../../src/operations/create-cluster/users-and-definitions.ts';
+import { isImported, keptObjectLines, previewWithoutLinks } from '../../src/operations/restore/survey.ts';
 
 /** The definitions of an upstream whose link uses this suffix, and one ordinary exchange. */
 function upstream(suffix: string, ordinary: string) {

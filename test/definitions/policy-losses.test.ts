@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Policy } from '../../src/api/policies.js';
-import { importedPolicyVerdicts } from '../../src/checks/preflight/imported-policies.js';
-import { judgePolicyWrites, type PolicyWrite } from '../../src/definitions/policy-losses.js';
-import { parseDefinitions } from '../../src/definitions/read-definitions.js';
-import { TimedOut, Unavailable } from '../../src/errors.js';
-import { type Answers, fakeApi } from '../commands/fakes.js';
+import type { Policy } from '../../src/api/policies.ts';
+import { importedPolicyVerdicts } from '../../src/checks/preflight/imported-policies.ts';
+import { judgePolicyWrites, type PolicyWrite } from '../../src/definitions/policy-losses.ts';
+import { parseDefinitions } from '../../src/definitions/read-definitions.ts';
+import { TimedOut, Unavailable } from '../../src/errors.ts';
+import { type Answers, fakeApi } from '../commands/fakes.ts';
 
 const policy = (name: string, priority: number, definition: Record<string, unknown>, pattern = '^inv') => ({
   vhost: '/',

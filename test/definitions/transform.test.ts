@@ -1,11 +1,11 @@
 import { text } from 'node:stream/consumers';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { rewriteList } from '../../src/api/definitions.js';
-import { listOf } from '../../src/definitions/document.js';
-import { type Transformation, transformDefinitions } from '../../src/definitions/transform.js';
-import { noLimit } from '../../src/queues/quorum/policies.js';
-import { between, inChunks, seeded } from '../helpers/properties.js';
+import { rewriteList } from '../../src/api/definitions.ts';
+import { listOf } from '../../src/definitions/document.ts';
+import { type Transformation, transformDefinitions } from '../../src/definitions/transform.ts';
+import { noLimit } from '../../src/queues/quorum/policies.ts';
+import { between, inChunks, seeded } from '../helpers/properties.ts';
 
 const queue = (name: string, args = {}, durable = true) => ({
   vhost: '/',

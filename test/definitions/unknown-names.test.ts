@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseDefinitions, unknownNameWarnings } from '../../src/definitions/read-definitions.js';
-import { requireReadableBindings } from '../../src/definitions/stale-bindings.js';
-import { position, seeded } from '../helpers/properties.js';
-import { allSlips } from '../hosts/definition-slips/slips.js';
+import { parseDefinitions, unknownNameWarnings } from '../../src/definitions/read-definitions.ts';
+import { requireReadableBindings } from '../../src/definitions/stale-bindings.ts';
+import { position, seeded } from '../helpers/properties.ts';
+import { allSlips } from '../hosts/definition-slips/slips.ts';
 
 const read = (document: object) => parseDefinitions(JSON.stringify(document), 'shop.json');
 const binding = {

@@ -1,14 +1,14 @@
 import { parseArgs } from 'node:util';
 import { brokerSource, whatToInstall } from '../helpers/programs.mjs';
-import { askForHosts } from '../lab/consent.js';
-import { labPackages, labUnavailable } from '../lab/debian-packages.js';
-import { repackUnavailable } from '../lab/repacked.js';
-import { reportToStderr, stopwatch } from '../lab/report.js';
-import type { DemoCluster } from './demo-cluster.js';
-import { startHosts } from './hosts.js';
-import { condaInstallation, installationOf, unpackedInstallation } from './installations.js';
-import { startOwnBrokers } from './own-brokers.js';
-import { tellStory } from './story.js';
+import { askForHosts } from '../lab/consent.ts';
+import { labPackages, labUnavailable } from '../lab/debian-packages.ts';
+import { repackUnavailable } from '../lab/repacked.ts';
+import { reportToStderr, stopwatch } from '../lab/report.ts';
+import type { DemoCluster } from './demo-cluster.ts';
+import { startHosts } from './hosts.ts';
+import { condaInstallation, installationOf, unpackedInstallation } from './installations.ts';
+import { startOwnBrokers } from './own-brokers.ts';
+import { tellStory } from './story.ts';
 
 try {
   await demo();

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { programArgv } from '../helpers/program.js';
-import { type Lab, upLab } from '../lab/lab.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { publishVersions } from '../upgrade-hosts/cluster-of-lab.js';
-import type { DemoCluster } from './demo-cluster.js';
-import { writeLauncher } from './launcher.js';
+import { programArgv } from '../helpers/program.ts';
+import { type Lab, upLab } from '../lab/lab.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { publishVersions } from '../upgrade-hosts/cluster-of-lab.ts';
+import type { DemoCluster } from './demo-cluster.ts';
+import { writeLauncher } from './launcher.ts';
 
 /** Starts three Debian hosts with SSH, whose apt repository offers a later RabbitMQ. Needs root. */
 export async function startHosts(suite: string, keep: boolean): Promise<DemoCluster> {

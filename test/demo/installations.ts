@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { makeOnce } from '../lab/cache.js';
-import { run } from '../lab/child-process.js';
-import { reportToStderr } from '../lab/report.js';
-import { unpackBroker } from './unpack-broker.js';
+import { makeOnce } from '../lab/cache.ts';
+import { run } from '../lab/child-process.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { unpackBroker } from './unpack-broker.ts';
 
 /** A RabbitMQ that the user may run. */
 export interface Installation {

@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { quoteWord } from '../../src/text/quote.js';
+import { quoteWord } from '../../src/text/quote.ts';
 
 /** Writes a program that runs `argv` and its own arguments with these variables. */
 export function writeLauncher(file: string, env: Readonly<Record<string, string>>, argv: readonly string[]): void {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { brokerSource } from '../helpers/programs.mjs';
-import { titled } from '../helpers/skipping.js';
-import { tryRun } from '../lab/child-process.js';
-import { labUnavailable } from '../lab/debian-packages.js';
-import { runsTier } from '../runner/tiers.js';
+import { titled } from '../helpers/skipping.ts';
+import { tryRun } from '../lab/child-process.ts';
+import { labUnavailable } from '../lab/debian-packages.ts';
+import { runsTier } from '../runner/tiers.ts';
 
 // Where hosts can run, other tests cover the same ground, so only the sweeps repeat it.
 const isWanted = labUnavailable() !== undefined || runsTier('all');

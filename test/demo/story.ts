@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { type QueueReport, startTraffic } from '../traffic/traffic.js';
-import type { DemoCluster } from './demo-cluster.js';
-import { Shell } from './shell.js';
+import { type QueueReport, startTraffic } from '../traffic/traffic.ts';
+import type { DemoCluster } from './demo-cluster.ts';
+import { Shell } from './shell.ts';
 
 /** In a pipe, a run prints every step unless it is told otherwise. */
 const brief = process.stderr.isTTY && process.env.TERM !== 'dumb' ? '' : ' --progress brief';

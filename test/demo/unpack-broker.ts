@@ -1,10 +1,10 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { quoteWord } from '../../src/text/quote.js';
-import { packagesIn } from '../lab/cache.js';
-import { run } from '../lab/child-process.js';
-import { missingPackages } from '../lab/debian-packages.js';
-import { effectOfInstalling, withOwnApt } from '../lab/own-apt.js';
+import { quoteWord } from '../../src/text/quote.ts';
+import { packagesIn } from '../lab/cache.ts';
+import { run } from '../lab/child-process.ts';
+import { missingPackages } from '../lab/debian-packages.ts';
+import { effectOfInstalling, withOwnApt } from '../lab/own-apt.ts';
 
 /**
  * Unpacks the distribution's RabbitMQ and Erlang into `directory`, with the libraries that this machine lacks. They run

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Message } from '../../src/api/messages.js';
-import { indentJson, messageBlocks } from '../../src/describe/message-text.js';
-import { painter } from '../../src/format/colours.js';
-import { seeded } from '../helpers/properties.js';
+import type { Message } from '../../src/api/messages.ts';
+import { indentJson, messageBlocks } from '../../src/describe/message-text.ts';
+import { painter } from '../../src/format/colours.ts';
+import { seeded } from '../helpers/properties.ts';
 
 const layout = { width: 200, paint: painter(false), silent: false, tableHeaders: true };
 const block = (message: Message, showsAll = false) => messageBlocks([message], showsAll, layout).join('');

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { nodeTable } from '../../src/describe/node-table.js';
-import { painter } from '../../src/format/colours.js';
-import { unknownCell } from '../../src/format/result.js';
-import { json } from '../api/servers.js';
-import { type Answer, broker } from '../cli/broker.js';
-import { run } from '../cli/world.js';
+import { nodeTable } from '../../src/describe/node-table.ts';
+import { painter } from '../../src/format/colours.ts';
+import { unknownCell } from '../../src/format/result.ts';
+import { json } from '../api/servers.ts';
+import { type Answer, broker } from '../cli/broker.ts';
+import { run } from '../cli/world.ts';
 
 const members = [{ name: 'rabbit@mq1', running: true, being_drained: false }];
 const never = () => {};

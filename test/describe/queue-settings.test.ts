@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { Gaps } from '../../src/describe/gaps.js';
-import { explainSettings } from '../../src/describe/queue-settings.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { Gaps } from '../../src/describe/gaps.ts';
+import { explainSettings } from '../../src/describe/queue-settings.ts';
 
 const policy = (name: string, definition: Record<string, unknown>, more = {}) => ({
   name,

@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { diagnose } from '../../src/diagnosis/diagnose.js';
-import type { NodeFacts } from '../../src/diagnosis/facts.js';
-import { containerOf } from '../../src/machines/containers/engines.js';
-import type { Host } from '../../src/ssh/host.js';
-import { noteContainer } from '../../src/text/advice.js';
+import { diagnose } from '../../src/diagnosis/diagnose.ts';
+import type { NodeFacts } from '../../src/diagnosis/facts.ts';
+import { containerOf } from '../../src/machines/containers/engines.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { noteContainer } from '../../src/text/advice.ts';
 
 const folder = join(import.meta.dirname, '../fixtures/incidents');
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { disabledFlags } from '../../src/checks/facts/boot-failures.js';
-import { damagedDataIn } from '../../src/diagnosis/damaged-data.js';
-import { diagnose as diagnoseWithCommands } from '../../src/diagnosis/diagnose.js';
-import type { DataFacts, NodeFacts } from '../../src/diagnosis/facts.js';
+import { disabledFlags } from '../../src/checks/facts/boot-failures.ts';
+import { damagedDataIn } from '../../src/diagnosis/damaged-data.ts';
+import { diagnose as diagnoseWithCommands } from '../../src/diagnosis/diagnose.ts';
+import type { DataFacts, NodeFacts } from '../../src/diagnosis/facts.ts';
 
 const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 

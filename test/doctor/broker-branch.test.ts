@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { checkBroker, type HttpRoute } from '../../src/doctor/broker-branch.js';
-import { treeText } from '../../src/doctor/run-doctor.js';
-import { TimedOut } from '../../src/errors.js';
-import { type Facts, failed, nodeOf, three } from '../checks/clusters.js';
+import { checkBroker, type HttpRoute } from '../../src/doctor/broker-branch.ts';
+import { treeText } from '../../src/doctor/run-doctor.ts';
+import { TimedOut } from '../../src/errors.ts';
+import { type Facts, failed, nodeOf, three } from '../checks/clusters.ts';
 
 const [node, peer] = three;
 const report = async (facts: Facts, route: HttpRoute = 'own') =>

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { failure, firstFailure, warning } from '../../src/checks/doctor-item.js';
-import { disabledFlags } from '../../src/checks/facts/boot-failures.js';
-import { applicationStopped } from '../../src/diagnosis/down-texts.js';
-import { withIncident, withoutUpgrade } from '../../src/doctor/incident-branch.js';
-import { judgeTimeouts } from '../../src/doctor/slow-consumers.js';
-import { fakeApi } from '../commands/fakes.js';
+import { failure, firstFailure, warning } from '../../src/checks/doctor-item.ts';
+import { disabledFlags } from '../../src/checks/facts/boot-failures.ts';
+import { applicationStopped } from '../../src/diagnosis/down-texts.ts';
+import { withIncident, withoutUpgrade } from '../../src/doctor/incident-branch.ts';
+import { judgeTimeouts } from '../../src/doctor/slow-consumers.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 const node = 'rabbit@mq2';
 

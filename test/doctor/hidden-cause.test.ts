@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import type { InspectedNode } from '../../src/checks/machine/connectivity.js';
-import { findHiddenCause } from '../../src/doctor/hidden-cause.js';
-import { nodeOf, three } from '../checks/clusters.js';
+import type { InspectedNode } from '../../src/checks/machine/connectivity.ts';
+import { findHiddenCause } from '../../src/doctor/hidden-cause.ts';
+import { nodeOf, three } from '../checks/clusters.ts';
 
-vi.mock('../../src/checks/machine/machine-inspection.js', async (original) => ({
+vi.mock('../../src/checks/machine/machine-inspection.ts', async (original) => ({
   ...(await original<object>()),
   readLogTail: async () => "Connection attempt from node 'rabbitmqcli-1-rabbit@mq1' rejected",
 }));

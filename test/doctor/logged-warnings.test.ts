@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { failure } from '../../src/checks/doctor-item.js';
-import { isAboutClient, logEntries } from '../../src/checks/facts/log-entries.js';
-import { groupWarnings } from '../../src/doctor/log-groups.js';
-import { type Symptom, withWarnings } from '../../src/doctor/logged-warnings.js';
-import { treeText } from '../../src/doctor/run-doctor.js';
-import { script } from '../../src/ssh/script.js';
-import { commandToType } from '../../src/text/advice.js';
-import { seeded } from '../helpers/properties.js';
+import { failure } from '../../src/checks/doctor-item.ts';
+import { isAboutClient, logEntries } from '../../src/checks/facts/log-entries.ts';
+import { groupWarnings } from '../../src/doctor/log-groups.ts';
+import { type Symptom, withWarnings } from '../../src/doctor/logged-warnings.ts';
+import { treeText } from '../../src/doctor/run-doctor.ts';
+import { script } from '../../src/ssh/script.ts';
+import { commandToType } from '../../src/text/advice.ts';
+import { seeded } from '../helpers/properties.ts';
 
 const now = Date.parse('2030-01-01T12:00:00Z');
 let process = 0;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { failure, ok } from '../../src/checks/doctor-item.js';
-import { treeText } from '../../src/doctor/run-doctor.js';
+import { failure, ok } from '../../src/checks/doctor-item.ts';
+import { treeText } from '../../src/doctor/run-doctor.ts';
 
 test('shows passed and failed checks and the first thing to fix', () => {
   const broken = {

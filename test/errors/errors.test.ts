@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { asUnknown, Interrupted, Unavailable } from '../../src/errors.js';
+import { asUnknown, Interrupted, Unavailable } from '../../src/errors.ts';
 
 it('asUnknown turns a failed read into missing data', () => {
   expect(asUnknown(new Unavailable('no answer'))).toBeUndefined();

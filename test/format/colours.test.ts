@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { CheckFailed } from '../../src/errors.js';
-import { painter, wantsColour } from '../../src/format/colours.js';
-import { print } from '../../src/format/print.js';
-import { capture, options } from './printing.js';
+import { CheckFailed } from '../../src/errors.ts';
+import { painter, wantsColour } from '../../src/format/colours.ts';
+import { print } from '../../src/format/print.ts';
+import { capture, options } from './printing.ts';
 
 test.each([
   [{}, true, false],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { AmqpTable, Tuple } from '../../src/format/erlang/term.js';
-import { type Result, value } from '../../src/format/result.js';
-import { awkward, list, textOf } from './printing.js';
+import { AmqpTable, Tuple } from '../../src/format/erlang/term.ts';
+import { type Result, value } from '../../src/format/result.ts';
+import { awkward, list, textOf } from './printing.ts';
 
 test('every field in quotes, lines ended by LF', async () => {
   const arguments_ = new AmqpTable({ 'x-queue-type': 'quorum' });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { displayWidth, shorten } from '../../src/format/prose.js';
+import { displayWidth, shorten } from '../../src/format/prose.ts';
 
 describe('width', () => {
   test.each([

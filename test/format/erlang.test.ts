@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Atom } from '../../src/format/erlang/term.js';
-import { value } from '../../src/format/result.js';
-import { comparable } from '../parity/compare.js';
-import { list, textOf } from './printing.js';
+import { Atom } from '../../src/format/erlang/term.ts';
+import { value } from '../../src/format/result.ts';
+import { comparable } from '../parity/compare.ts';
+import { list, textOf } from './printing.ts';
 
 test('rows are property lists with atoms for keys', async () => {
   expect(

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { DataError, NoSuchUser, Unavailable } from '../../src/errors.js';
-import { errorText, exitCodeOf } from '../../src/format/error-text.js';
+import { DataError, NoSuchUser, Unavailable } from '../../src/errors.ts';
+import { errorText, exitCodeOf } from '../../src/format/error-text.ts';
 
 const prose = { json: false, colour: false };
 const json = { json: true, colour: false };

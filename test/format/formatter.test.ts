@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { UsageError } from '../../src/errors.js';
-import { formatterNames, loadFormatter } from '../../src/format/formatter.js';
+import { UsageError } from '../../src/errors.ts';
+import { formatterNames, loadFormatter } from '../../src/format/formatter.ts';
 
 test('every name loads a formatter', async () => {
   expect(formatterNames).toEqual([

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Atom, Dictionary, type Term, Tuple } from '../../src/format/erlang/term.js';
-import { charlistsAsText } from '../../src/format/json-value.js';
+import { Atom, Dictionary, type Term, Tuple } from '../../src/format/erlang/term.ts';
+import { charlistsAsText } from '../../src/format/json-value.ts';
 
 const codes = (text: string): number[] => Array.from(text, (letter) => letter.codePointAt(0) ?? 0);
 const rows: readonly [what: string, term: Term, shown: Term][] = [

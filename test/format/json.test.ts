@@ -8,10 +8,10 @@ import {
   Opaque,
   type Term,
   Tuple,
-} from '../../src/format/erlang/term.js';
-import { jsonText } from '../../src/format/json-value.js';
-import { nothing, value } from '../../src/format/result.js';
-import { awkward, list, textOf } from './printing.js';
+} from '../../src/format/erlang/term.ts';
+import { jsonText } from '../../src/format/json-value.ts';
+import { nothing, value } from '../../src/format/result.ts';
+import { awkward, list, textOf } from './printing.ts';
 
 const terms: readonly (readonly [json: string, term: Term])[] = [
   ['"x"', 'x'],

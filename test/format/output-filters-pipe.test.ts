@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { pipeFilter } from '../../src/format/outlet.js';
+import { pipeFilter } from '../../src/format/outlet.ts';
 
 const copied = (...chunks: readonly Uint8Array[]): string => {
   const copy = pipeFilter();

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import { terminalFilter } from '../../src/format/outlet.js';
-import { print } from '../../src/format/print.js';
-import type { Result } from '../../src/format/result.js';
-import { capture, options } from './printing.js';
+import { Unavailable } from '../../src/errors.ts';
+import { terminalFilter } from '../../src/format/outlet.ts';
+import { print } from '../../src/format/print.ts';
+import type { Result } from '../../src/format/result.ts';
+import { capture, options } from './printing.ts';
 
 const copied = (...chunks: readonly Uint8Array[]): string => {
   const copy = terminalFilter();

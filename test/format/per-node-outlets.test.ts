@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { memoryOutlet, prefixedOutlet } from '../../src/format/per-node.js';
+import { memoryOutlet, prefixedOutlet } from '../../src/format/per-node.ts';
 
 const target = () => memoryOutlet({ gone: new Promise(() => {}) });
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { CliError, Unavailable } from '../../src/errors.js';
-import { print } from '../../src/format/print.js';
-import { nothing, type Result, type Sink, value } from '../../src/format/result.js';
-import { capture, list, options, printed } from './printing.js';
+import { CliError, Unavailable } from '../../src/errors.ts';
+import { print } from '../../src/format/print.ts';
+import { nothing, type Result, type Sink, value } from '../../src/format/result.ts';
+import { capture, list, options, printed } from './printing.ts';
 
 type Results = Record<string, Result | CliError>;
 

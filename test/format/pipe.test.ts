@@ -7,10 +7,10 @@ import { PassThrough, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import { print, printBanner } from '../../src/format/print.js';
-import type { Result } from '../../src/format/result.js';
-import { capture, options } from './printing.js';
+import { Unavailable } from '../../src/errors.ts';
+import { print, printBanner } from '../../src/format/print.ts';
+import type { Result } from '../../src/format/result.ts';
+import { capture, options } from './printing.ts';
 
 /** An endless stream of rows that counts the rows read. */
 function endless(wait: boolean) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { displayWidth } from '../../src/format/prose.js';
-import { value } from '../../src/format/result.js';
-import { awkward, list, textOf } from './printing.js';
+import { displayWidth } from '../../src/format/prose.ts';
+import { value } from '../../src/format/result.ts';
+import { awkward, list, textOf } from './printing.ts';
 
 const status = list(
   ['Node Name', 'Term'],

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { CheckFailed } from '../../src/errors.js';
-import { formatterNames } from '../../src/format/formatter.js';
-import { print, printBanner } from '../../src/format/print.js';
-import { nothing, type Result, value } from '../../src/format/result.js';
-import { capture, list, options, printed, textOf } from './printing.js';
+import { CheckFailed } from '../../src/errors.ts';
+import { formatterNames } from '../../src/format/formatter.ts';
+import { print, printBanner } from '../../src/format/print.ts';
+import { nothing, type Result, value } from '../../src/format/result.ts';
+import { capture, list, options, printed, textOf } from './printing.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 

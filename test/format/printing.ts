@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
-import { type PrintOptions, print } from '../../src/format/print.js';
-import type { Result, Row, Rows } from '../../src/format/result.js';
+import { type PrintOptions, print } from '../../src/format/print.ts';
+import type { Result, Row, Rows } from '../../src/format/result.ts';
 
 /** The default print options of the tests: output to a pipe, with every switch off. */
 export function options(formatter: string, changed: Partial<PrintOptions> = {}): PrintOptions {

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { afterEach, expect, test } from 'vitest';
-import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.js';
-import { commandHere, commandOnMachine, commandToType } from '../../src/text/advice.js';
-import { between, listOf, seeded } from '../helpers/properties.js';
+import { folded, foldFor, paragraph, printedWidth } from '../../src/format/prose.ts';
+import { commandHere, commandOnMachine, commandToType } from '../../src/text/advice.ts';
+import { between, listOf, seeded } from '../helpers/properties.ts';
 
 afterEach(() => foldFor({}));
 

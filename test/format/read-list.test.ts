@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { printErlang } from '../../src/format/erlang/print.js';
-import * as json from '../../src/format/json.js';
-import { readList } from '../../src/format/read-list.js';
-import { proplist } from '../../src/format/table-cell.js';
-import { seeded, textOf } from '../helpers/properties.js';
+import { printErlang } from '../../src/format/erlang/print.ts';
+import * as json from '../../src/format/json.ts';
+import { readList } from '../../src/format/read-list.ts';
+import { proplist } from '../../src/format/table-cell.ts';
+import { seeded, textOf } from '../helpers/properties.ts';
 
 const columns = ['name', 'messages'];
 const pieces = ['', 'a', '"', ',', '","', '\n', '\r\n', '\t', '\\', '[', 'ü', '語', '0', '12'];

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { displayWidth } from '../../src/format/prose.js';
-import { shortenApart } from '../../src/format/shorten-apart.js';
-import { rowLines } from '../../src/watch/layout.js';
-import { seeded } from '../helpers/properties.js';
+import { displayWidth } from '../../src/format/prose.ts';
+import { shortenApart } from '../../src/format/shorten-apart.ts';
+import { rowLines } from '../../src/watch/layout.ts';
+import { seeded } from '../helpers/properties.ts';
 
 test.each([
   ['billing.invoice.retry shipping.parcel.retry', 'billing.inv… shipping.pa…'],

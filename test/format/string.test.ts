@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { inspectTerm } from '../../src/format/elixir-text.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/erlang/term.js';
-import { value } from '../../src/format/result.js';
-import { awkward, list, textOf } from './printing.js';
+import { inspectTerm } from '../../src/format/elixir-text.ts';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../src/format/erlang/term.ts';
+import { value } from '../../src/format/result.ts';
+import { awkward, list, textOf } from './printing.ts';
 
 describe('string', () => {
   test.each([

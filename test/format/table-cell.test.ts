@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { AmqpTable, Atom, Dictionary, Float, Opaque, type Term, Tuple } from '../../src/format/erlang/term.js';
-import { tableCell } from '../../src/format/table-cell.js';
-import { awkward } from './printing.js';
+import { AmqpTable, Atom, Dictionary, Float, Opaque, type Term, Tuple } from '../../src/format/erlang/term.ts';
+import { tableCell } from '../../src/format/table-cell.ts';
+import { awkward } from './printing.ts';
 
 const cells: readonly (readonly [text: string, term: Term])[] = [
   ['', ''],

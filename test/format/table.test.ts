@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { Atom, Dictionary, Tuple } from '../../src/format/erlang/term.js';
-import { value } from '../../src/format/result.js';
-import { awkward, list, textOf } from './printing.js';
+import { Atom, Dictionary, Tuple } from '../../src/format/erlang/term.ts';
+import { value } from '../../src/format/result.ts';
+import { awkward, list, textOf } from './printing.ts';
 
 const queues = list(
   ['name', 'messages'],

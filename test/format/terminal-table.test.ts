@@ -1,14 +1,14 @@
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { outputPlan } from '../../src/cli/printing/output-plan.js';
-import ListVhosts from '../../src/commands/list_vhosts.js';
-import { Float } from '../../src/format/erlang/term.js';
-import { formatterNames } from '../../src/format/formatter.js';
-import { print } from '../../src/format/print.js';
-import { displayWidth } from '../../src/format/prose.js';
-import { type Result, value } from '../../src/format/result.js';
-import { awkward, capture, list, options, textOf } from './printing.js';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { outputPlan } from '../../src/cli/printing/output-plan.ts';
+import ListVhosts from '../../src/commands/list_vhosts.ts';
+import { Float } from '../../src/format/erlang/term.ts';
+import { formatterNames } from '../../src/format/formatter.ts';
+import { print } from '../../src/format/print.ts';
+import { displayWidth } from '../../src/format/prose.ts';
+import { type Result, value } from '../../src/format/result.ts';
+import { awkward, capture, list, options, textOf } from './printing.ts';
 
 const people = { forPeople: true, width: 80 };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { CheckFailed, DataError } from '../../src/errors.js';
-import { clusterServices, type Service } from '../../src/generate/cluster-services.js';
-import { clusterOf, listenersOf, three } from './clusters.js';
+import { CheckFailed, DataError } from '../../src/errors.ts';
+import { clusterServices, type Service } from '../../src/generate/cluster-services.ts';
+import { clusterOf, listenersOf, three } from './clusters.ts';
 
 const shown = (services: readonly Service[]) =>
   services.map(({ name, port, servers }) =>

@@ -1,6 +1,6 @@
-import type { Listener } from '../../src/api/overview.js';
-import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { fakeApi } from '../commands/fakes.js';
+import type { Listener } from '../../src/api/overview.ts';
+import type { Cluster, Node } from '../../src/cluster/cluster.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 export const three = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 

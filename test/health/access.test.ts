@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { isUnknown, nagiosLine } from '../../src/health/report-text.js';
-import { findingLines, healthOf, usualLimits } from '../checks/clusters.js';
+import { isUnknown, nagiosLine } from '../../src/health/report-text.ts';
+import { findingLines, healthOf, usualLimits } from '../checks/clusters.ts';
 
 const queues = ['/', 'shop'].map((vhost) => ({
   name: 'long',

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { reportJson } from '../../src/health/report.js';
-import { reportText } from '../../src/health/report-text.js';
-import { healthOf } from '../checks/clusters.js';
+import { reportJson } from '../../src/health/report.ts';
+import { reportText } from '../../src/health/report-text.ts';
+import { healthOf } from '../checks/clusters.ts';
 
 test('the remarks of healthy clusters need --details, but the heading and JSON count them', async () => {
   const usual = { check: 'memory-limit', reason: 'a usual gap', isUsual: true } as const;

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { checkNames } from '../../src/checks/finding.js';
-import { defaultText, thresholdNames } from '../../src/config/health-thresholds.js';
-import { exitCodeOf } from '../../src/health/run-health.js';
-import { root } from '../surface/source-imports.js';
+import { checkNames } from '../../src/checks/finding.ts';
+import { defaultText, thresholdNames } from '../../src/config/health-thresholds.ts';
+import { exitCodeOf } from '../../src/health/run-health.ts';
+import { root } from '../surface/source-imports.ts';
 
 /** The cells of each table row in the guide and its reference page, up to the part about doctor. */
 const rows = ['docs/health.md', 'docs/health-reference.md']

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { Unavailable } from '../../src/errors.js';
-import { takeHealth } from '../../src/health/take-health.js';
-import { clusterOf, downRow, type Facts, findingLines, nodeOf, row, three, usualLimits } from '../checks/clusters.js';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { takeHealth } from '../../src/health/take-health.ts';
+import { clusterOf, downRow, type Facts, findingLines, nodeOf, row, three, usualLimits } from '../checks/clusters.ts';
 
 const [mq1, mq2, mq3] = three;
 const off = { silent: new Unavailable('no route') };

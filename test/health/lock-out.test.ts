@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { runLines } from '../../src/health/current-run.js';
-import { findingJson } from '../../src/health/report.js';
-import { failed, healthOf, three } from '../checks/clusters.js';
+import { runLines } from '../../src/health/current-run.ts';
+import { findingJson } from '../../src/health/report.ts';
+import { failed, healthOf, three } from '../checks/clusters.ts';
 
 const lock = (more: object) => ({
   name: 'rabbitctl_lock',

@@ -3,13 +3,13 @@ import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { Interrupted, NotPermitted } from '../../src/errors.js';
-import { ChangeCommand, type MonitorOptions, monitorHealth } from '../../src/health/monitor.js';
-import { nextState } from '../../src/health/state.js';
-import { clusterOf, healthOf, nodeOf, usualLimits } from '../checks/clusters.js';
-import type { Answers } from '../commands/fakes.js';
-import { refused } from '../watch/clusters.js';
-import { record } from '../watch/records.js';
+import { Interrupted, NotPermitted } from '../../src/errors.ts';
+import { ChangeCommand, type MonitorOptions, monitorHealth } from '../../src/health/monitor.ts';
+import { nextState } from '../../src/health/state.ts';
+import { clusterOf, healthOf, nodeOf, usualLimits } from '../checks/clusters.ts';
+import type { Answers } from '../commands/fakes.ts';
+import { refused } from '../watch/clusters.ts';
+import { record } from '../watch/records.ts';
 
 const name = 'rabbit@mq1';
 const queueOf = (messages: number, queue = 'q') => ({

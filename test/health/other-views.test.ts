@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { Unavailable } from '../../src/errors.js';
-import { takeHealth } from '../../src/health/take-health.js';
-import { commandToType, setAdviceRoute } from '../../src/text/advice.js';
-import { clusterOf, downRow, type Facts, findingLines, nodeOf, row, three, usualLimits } from '../checks/clusters.js';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { takeHealth } from '../../src/health/take-health.ts';
+import { commandToType, setAdviceRoute } from '../../src/text/advice.ts';
+import { clusterOf, downRow, type Facts, findingLines, nodeOf, row, three, usualLimits } from '../checks/clusters.ts';
 
 const [mq1, mq2, mq3] = three;
 const options = { limits: usualLimits, skip: [], apiOnly: false };

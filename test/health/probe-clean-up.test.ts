@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { newProbeId } from '../../src/cluster/probe-names.js';
-import { Unavailable } from '../../src/errors.js';
-import { clearKilledProbes } from '../../src/health/probe/clean-up.js';
-import { type Answers, fakeApi, requests, type Seen } from '../commands/fakes.js';
+import { newProbeId } from '../../src/cluster/probe-names.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { clearKilledProbes } from '../../src/health/probe/clean-up.ts';
+import { type Answers, fakeApi, requests, type Seen } from '../commands/fakes.ts';
 
 const [own, late, early] = [newProbeId(Date.now()), newProbeId(Date.now() - 5000), newProbeId(Date.now() + 600_000)];
 

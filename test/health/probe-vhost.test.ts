@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { NotFound, NotPermitted } from '../../src/errors.js';
-import { chooseVhost } from '../../src/health/probe/choose-vhost.js';
-import { tripFindings } from '../../src/health/probe/findings.js';
-import { fakeApi } from '../commands/fakes.js';
+import { NotFound, NotPermitted } from '../../src/errors.ts';
+import { chooseVhost } from '../../src/health/probe/choose-vhost.ts';
+import { tripFindings } from '../../src/health/probe/findings.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 const [prepared, missing] = ['rabbitctl-probe', new NotFound('Not Found')];
 

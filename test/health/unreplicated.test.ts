@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import type { HealthReport } from '../../src/health/report.js';
-import { unreplicatedWatcher } from '../../src/health/unreplicated.js';
+import type { Queue } from '../../src/api/queues.ts';
+import type { HealthReport } from '../../src/health/report.ts';
+import { unreplicatedWatcher } from '../../src/health/unreplicated.ts';
 
 const converted = { vhost: 'shop', name: 'orders', type: 'quorum', policy: 'ha-all-quorum' };
 const later = { vhost: 'shop', name: 'refunds', type: 'classic', durable: true };

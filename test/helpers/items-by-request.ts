@@ -1,5 +1,5 @@
-import { ApiUnavailable } from '../../src/api/errors.js';
-import type { ManagementApi } from '../../src/api/management-api.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import type { ManagementApi } from '../../src/api/management-api.ts';
 
 /** Implements `items` for a fake API by calling its `request`. */
 export const itemsByRequest = (request: ManagementApi['request']): ManagementApi['items'] =>

@@ -1,8 +1,8 @@
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Config } from '@oclif/core';
-import { describeProgram } from '../../release/manifest.js';
-import { loadConfig } from '../../src/cli/oclif-config.js';
+import { describeProgram } from '../../release/manifest.ts';
+import { loadConfig } from '../../src/cli/oclif-config.ts';
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
 const importCommand = (id: string) => import(`${root}/src/commands/${id.replaceAll(':', '/')}.ts`);

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runAndAct, touchesOf } from '../upgrade-hosts/run-with-fault.js';
-import { toldBy, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { ensureCluster, outputOf } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runAndAct, touchesOf } from '../upgrade-hosts/run-with-fault.ts';
+import { toldBy, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { ensureCluster, outputOf } from './states.ts';
 
 const versionFile = '/tmp/installed-version';
 /** Only an upgrade runs the version command. The run is killed before it needs the other commands. */

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { installMissing } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { withLab } from '../lab/with-lab.js';
-import { documentedBlock } from './documented-block.js';
-import { Operator } from './operator.js';
-import { outputOf } from './states.js';
+import { installMissing } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { documentedBlock } from './documented-block.ts';
+import { Operator } from './operator.ts';
+import { outputOf } from './states.ts';
 
 withLab('trixie', 'the playbook of docs/from-rabbitmqctl.md', (lab) => {
   test('the playbook sets up a node through the links, and a second run changes nothing', async ({

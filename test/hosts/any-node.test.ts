@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { describeFaults } from './any-node/faults.js';
-import { moves, type Row, reads } from './any-node/rows.js';
-import { fill, type Role, roles, Scene } from './any-node/scene.js';
-import { disableStatistics } from './plan-data.js';
-import { screenOf } from './processes.js';
-import { ensureCluster, outputOf, toolSays } from './states.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { describeFaults } from './any-node/faults.ts';
+import { moves, type Row, reads } from './any-node/rows.ts';
+import { fill, type Role, roles, Scene } from './any-node/scene.ts';
+import { disableStatistics } from './plan-data.ts';
+import { screenOf } from './processes.ts';
+import { ensureCluster, outputOf, toolSays } from './states.ts';
 
 for (const suite of ['3.13', '4.2', 'forky'])
   withOwnLab({ suite, hosts: 3, prefix: 'cany' }, 'a result does not depend on the node that answers', (lab) => {

@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Host } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { quoteWords } from '../../src/text/quote.js';
-import { between, seeded } from '../helpers/properties.js';
-import type { Lab } from '../lab/lab.js';
-import { withLab } from '../lab/with-lab.js';
-import { lastHosts } from './two-hosts.js';
+import type { Host } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { quoteWords } from '../../src/text/quote.ts';
+import { between, seeded } from '../helpers/properties.ts';
+import type { Lab } from '../lab/lab.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const runs = 10_000;
 /** Argument lists per remote command. One command for each list would take an hour. */

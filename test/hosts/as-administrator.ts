@@ -1,5 +1,5 @@
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** Calls a host's management API as the lab's administrator. Throws on an error status. `path` must be URL-encoded. */
 export type AsAdministrator = (method: string, path: string, body?: unknown) => Promise<unknown>;

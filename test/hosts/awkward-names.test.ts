@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { installMissing } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { loseTraffic } from '../lab/network.js';
-import { reportToStderr } from '../lab/report.js';
-import { withLab } from '../lab/with-lab.js';
-import { awkwardNames, declareQueues } from './awkward-names.js';
-import { closeToOutside, openToAll } from './management-port.js';
-import { Operator } from './operator.js';
-import { ensureCluster, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import { installMissing } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { loseTraffic } from '../lab/network.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { awkwardNames, declareQueues } from './awkward-names.ts';
+import { closeToOutside, openToAll } from './management-port.ts';
+import { Operator } from './operator.ts';
+import { ensureCluster, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const pipeline = `"$@" list_queues name messages --formatter json | jq -c 'map(.name)'`;
 

@@ -1,5 +1,5 @@
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** Unusual queue names that AMQP allows. */
 export const awkwardNames: readonly string[] = [

@@ -4,15 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { killRestore } from './kills.js';
-import { ensureCluster, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { killRestore } from './kills.ts';
+import { ensureCluster, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 /** Backs up a real cluster, compares the backup with it, and restores it. */
 withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {

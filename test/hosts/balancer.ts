@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { installWithoutStarting } from '../lab/debian-packages.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { reportToStderr } from '../lab/report.js';
-import { until } from '../lab/until.js';
+import { installWithoutStarting } from '../lab/debian-packages.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
 
 /** Returns a port of this machine on which nothing listens. */
 export async function closedPort(): Promise<number> {

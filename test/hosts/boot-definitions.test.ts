@@ -1,10 +1,10 @@
 // Unchanged clients work after a migration, also after the next start of a node that imports a directory of definitions.
 import { type ConfirmChannel, connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { typeAdvice, typeLine } from './typed-lines.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { typeAdvice, typeLine } from './typed-lines.ts';
 
 const directory = '/etc/rabbitmq/boot files';
 

@@ -1,9 +1,9 @@
 // Each case first shows the blocker, and then that the broker really refuses to boot.
 import { connect } from 'amqplib';
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { typeLine } from './typed-lines.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { typeLine } from './typed-lines.ts';
 
 const file = '/etc/rabbitmq/conf.d/90-test.conf';
 

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf } from './states.ts';
 
 /** A lease makes the broker's open() wait, for at most 45 s a file. So the import takes minutes, and no CPU time. */
 const startAndHold = `mkdir -p /run/boot-definitions

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.js';
-import { run } from '../lab/child-process.js';
-import { OwnBroker } from '../lab/own-broker.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { Operator } from './operator.js';
+import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.ts';
+import { run } from '../lab/child-process.ts';
+import { OwnBroker } from '../lab/own-broker.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Operator } from './operator.ts';
 
 // The host's packaged broker keeps running beside these, so a path of Debian's layout would lead to the wrong node.
 withLab('trixie', 'brokers of users without root', (lab) => {

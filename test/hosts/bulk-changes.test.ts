@@ -2,16 +2,16 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { parseValid } from '../output/schemas.js';
-import { runsTier } from '../runner/tiers.js';
-import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
-import { ensureAlone } from './states.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { parseValid } from '../output/schemas.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone } from './states.ts';
 
 for (const suite of runsTier('all') ? ['trixie', '3.13', '4.2', 'forky'] : ['trixie'])
   withLab(suite, 'changes to policies, and to objects that match a pattern', describeChanges);

@@ -2,17 +2,17 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type Channel, connect } from 'amqplib';
 import { expect, onTestFinished, test } from 'vitest';
-import { isDenied } from '../../src/versions/version-requirements.js';
-import { installMissing } from '../lab/debian-packages.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { startApplication } from '../traffic/application.js';
-import { asAdministrator } from './as-administrator.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import type { Operator } from './operator.js';
+import { isDenied } from '../../src/versions/version-requirements.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { startApplication } from '../traffic/application.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import type { Operator } from './operator.ts';
 
 withLab('trixie', 'consumers whose queue ends with its node', (lab) => {
   let [first, second, operator] = [] as unknown as [LabHost, LabHost, Operator];

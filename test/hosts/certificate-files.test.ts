@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf } from './states.js';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf } from './states.ts';
 
 const setUp = `cd /var/lib/rabbitmq
 openssl req -x509 -newkey rsa:2048 -nodes -days 900 -subj /CN=broker -keyout key.pem -out ca.pem

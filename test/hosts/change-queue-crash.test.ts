@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { reportToStderr } from '../lab/report.js';
-import { withLab } from '../lab/with-lab.js';
-import { backlog, killEverywhere } from './migration/kills.js';
-import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
-import { Traffic } from './migration/traffic.js';
+import { reportToStderr } from '../lab/report.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { backlog, killEverywhere } from './migration/kills.ts';
+import { bodies, enablePlugins, numbers, Scene } from './migration/scene.ts';
+import { Traffic } from './migration/traffic.ts';
 
 const states = ['prepare', 'lock-out', 'move-out', 'replace', 'move-in', 'let-in', 'clean-up', 'release'];
 

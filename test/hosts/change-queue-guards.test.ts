@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
-import { Operator } from './operator.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from './migration/scene.ts';
+import { Operator } from './operator.ts';
 
 for (const [suite, prefix] of Object.entries({ '3.13': 'guardold', forky: 'guardnew' }))
   withOwnLab({ suite, hosts: 1, prefix }, 'the guards of change-queue', (lab) => {

@@ -1,15 +1,15 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { makeAuthority, makeCertificate } from '../lab/certificates.js';
-import { installMissing } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { openToAll, speakTls } from './management-port.js';
-import { Operator } from './operator.js';
-import { expectRefusal } from './refusals.js';
-import { ensureAlone, outputOf } from './states.js';
+import { makeAuthority, makeCertificate } from '../lab/certificates.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { openToAll, speakTls } from './management-port.ts';
+import { Operator } from './operator.ts';
+import { expectRefusal } from './refusals.ts';
+import { ensureAlone, outputOf } from './states.ts';
 
 /** Not /tmp, because the broker may have a private /tmp. */
 const onHost = '/var/lib/rabbitmq';

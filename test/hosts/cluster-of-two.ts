@@ -1,9 +1,9 @@
 import { afterAll, beforeAll } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { Operator } from './operator.js';
-import { ensureCluster } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { Operator } from './operator.ts';
+import { ensureCluster } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 /**
  * Adds hooks that cluster the last two hosts of a lab before the tests of a block and reset them afterwards. Before the

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { ensureAlone, ensureCluster, members, runningMembers, toolSays } from './states.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { ensureAlone, ensureCluster, members, runningMembers, toolSays } from './states.ts';
 
 /** Operations on one node: a refusal changes nothing, a killed run resumes, and a second run has nothing to do. */
 withLab('trixie', 'one node of a cluster', (lab) => {

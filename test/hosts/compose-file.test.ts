@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { tryRun } from '../lab/child-process.js';
-import { installMissing, labUnavailable } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { localEnvironment, Operator } from './operator.js';
-import { outputOf } from './states.js';
+import { tryRun } from '../lab/child-process.ts';
+import { installMissing, labUnavailable } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { localEnvironment, Operator } from './operator.ts';
+import { outputOf } from './states.ts';
 
 // `config` only reads the project. It needs no Docker engine.
 test.skipIf(labUnavailable()).each([

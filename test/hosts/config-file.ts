@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 export interface ConfigValues {
   readonly [key: string]: string | boolean | readonly string[] | ConfigValues;

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { ensureAlone, withoutEscapes } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, withoutEscapes } from './states.ts';
 
 withLab('trixie', 'connect', (lab) => {
   const host = () => lab().hosts[0] as LabHost;

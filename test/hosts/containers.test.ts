@@ -1,17 +1,17 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
-import type { Host } from '../../src/ssh/host.js';
-import { localHost } from '../../src/ssh/local.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { labUnavailable } from '../lab/debian-packages.js';
-import { EngineContainer } from '../lab/engine-container.js';
-import { reportToStderr } from '../lab/report.js';
-import { until } from '../lab/until.js';
-import { runsTier } from '../runner/tiers.js';
-import { awkwardArguments } from '../ssh/awkward.js';
-import { noSshd, Scratch } from '../ssh/sshd.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
+import { prefixedHost } from '../../src/machines/containers/prefixed-host.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { localHost } from '../../src/ssh/local.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { labUnavailable } from '../lab/debian-packages.ts';
+import { EngineContainer } from '../lab/engine-container.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { awkwardArguments } from '../ssh/awkward.ts';
+import { noSshd, Scratch } from '../ssh/sshd.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
 
 const reason = labUnavailable() ?? noSshd;
 

@@ -1,5 +1,5 @@
-import type { Fields, ObjectKind } from '../../src/api/definitions.js';
-import { policyKeys, queueArguments } from '../../src/versions/refusals/accepted-keys.js';
+import type { Fields, ObjectKind } from '../../src/api/definitions.ts';
+import { policyKeys, queueArguments } from '../../src/versions/refusals/accepted-keys.ts';
 
 /** A kind of object, and the fields in which it differs from a valid one. */
 export type Case = readonly [ObjectKind, Fields];

@@ -1,21 +1,21 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { getOverview } from '../../src/api/overview.js';
-import { findObstacles } from '../../src/definitions/import-obstacles.js';
-import { fetchBroker, fetchImportTarget } from '../../src/definitions/import-preview.js';
-import { parseDefinitions } from '../../src/definitions/read-definitions.js';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import { api } from '../api/servers.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { recorded } from '../parity/recorded.js';
-import { runsTier } from '../runner/tiers.js';
-import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import { type Case, keyCases, linkCases, objectOf, ruleCases } from './definition-cases.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf } from './states.js';
+import { getOverview } from '../../src/api/overview.ts';
+import { findObstacles } from '../../src/definitions/import-obstacles.ts';
+import { fetchBroker, fetchImportTarget } from '../../src/definitions/import-preview.ts';
+import { parseDefinitions } from '../../src/definitions/read-definitions.ts';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import { api } from '../api/servers.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { recorded } from '../parity/recorded.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
+import { type Case, keyCases, linkCases, objectOf, ruleCases } from './definition-cases.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf } from './states.ts';
 
 const vhost = 'refusals';
 

@@ -1,12 +1,12 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { closePort, openPorts } from '../lab/firewall.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { openToAll, speakTls } from './management-port.js';
-import { Operator } from './operator.js';
-import { ensureCluster, outputOf, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import { closePort, openPorts } from '../lab/firewall.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { openToAll, speakTls } from './management-port.ts';
+import { Operator } from './operator.ts';
+import { ensureCluster, outputOf, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 interface Item {
   readonly name: string;

@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import type { Operator } from './operator.js';
-import { outputOf, toolSays } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import type { Operator } from './operator.ts';
+import { outputOf, toolSays } from './states.ts';
 
 interface Item {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from '../surface/source-imports.js';
+import { root } from '../surface/source-imports.ts';
 
 /** Returns the code block of a page in docs/ that contains `text`. Throws if there is none. */
 export function documentedBlock(page: string, text: string): string {

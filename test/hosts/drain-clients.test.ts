@@ -1,13 +1,13 @@
 // RabbitMQ's drain closes the connections of MQTT and STOMP, but not those of the stream protocol, or of AMQP 1.0 before 4.0.
 import { connect } from 'node:net';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { startPluginClients } from '../parity/plugin-clients.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { outputOf, toolSays } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { startPluginClients } from '../parity/plugin-clients.ts';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { outputOf, toolSays } from './states.ts';
 
 /** Logs in with AMQP 1.0, and begins a session. */
 async function openSession({ username, password }: Lab, address: string): Promise<void> {

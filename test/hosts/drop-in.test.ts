@@ -2,15 +2,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { run } from '../lab/child-process.js';
-import { installWithoutStarting } from '../lab/debian-packages.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { tcshPackages } from '../lab/packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf, toolSays } from './states.js';
+import { run } from '../lab/child-process.ts';
+import { installWithoutStarting } from '../lab/debian-packages.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { tcshPackages } from '../lab/packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf, toolSays } from './states.ts';
 
 const sh = async (host: LabHost, script: string) => outputOf(script, await host.run(['sh', '-ec', script]));
 

@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
-import { parseErlang } from '../../src/format/erlang/parse.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
+import { parseErlang } from '../../src/format/erlang/parse.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
 
 withLab('trixie', 'values that need no node', (lab) => {
   let host: LabHost;

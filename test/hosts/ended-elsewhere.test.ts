@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { toldBy, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { writeConfig } from './config-file.js';
-import { ensureAlone, ensureCluster } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import { toldBy, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { writeConfig } from './config-file.ts';
+import { ensureAlone, ensureCluster } from './states.ts';
 
 /** During one restart of a node, a queue is deleted, the terminal closes, and another account finishes the run. */
 withLab('trixie', 'a restart that is disturbed', (lab) => {

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { chosenSuites } from '../lab/needed-labs.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { reads, wholeCluster, writes } from './tagged-commands.js';
-import { TaggedHost } from './tagged-host.js';
-import { wrongAnswers } from './wrong-answers.js';
+import { chosenSuites } from '../lab/needed-labs.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { reads, wholeCluster, writes } from './tagged-commands.ts';
+import { TaggedHost } from './tagged-host.ts';
+import { wrongAnswers } from './wrong-answers.ts';
 
 // Each user gets the result, or an error that names the required tag. One test per version lists all wrong answers.
 // `npm run test:parity` tests the other versions, as it does for most rows of the parity table.

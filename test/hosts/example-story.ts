@@ -1,5 +1,5 @@
-import { isCaption } from '../../src/cli/help/help.js';
-import { commands } from '../surface/snapshot.js';
+import { isCaption } from '../../src/cli/help/help.ts';
+import { commands } from '../surface/snapshot.ts';
 
 // Lists the help examples that run on hosts, and why the others are only parsed (test/cli/examples.test.ts).
 

@@ -1,13 +1,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { asAdministrator } from './as-administrator.js';
-import { examples } from './example-story.js';
-import { Operator } from './operator.js';
-import { ensureAlone, toolSays } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { examples } from './example-story.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, toolSays } from './states.ts';
 
 // Runs the examples of the help in a shell against a three-node cluster, in dependency order.
 

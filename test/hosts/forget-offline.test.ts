@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import type { Operator } from './operator.js';
-import { members } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import type { Operator } from './operator.ts';
+import { members } from './states.ts';
 
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie'])
   withLab(suite, 'forget_cluster_node --offline', forgetOffline);

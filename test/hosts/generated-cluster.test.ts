@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { programArgv } from '../helpers/program.js';
-import { tryRun } from '../lab/child-process.js';
-import { ComposeEngine, composeUnavailable, imageSeries } from '../lab/compose-engine.js';
-import { reportToStderr } from '../lab/report.js';
-import { runsTier } from '../runner/tiers.js';
-import { localEnvironment, Operator } from './operator.js';
-import { outputOf } from './states.js';
+import { programArgv } from '../helpers/program.ts';
+import { tryRun } from '../lab/child-process.ts';
+import { ComposeEngine, composeUnavailable, imageSeries } from '../lab/compose-engine.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { localEnvironment, Operator } from './operator.ts';
+import { outputOf } from './states.ts';
 
 const queue = (name: string, type: string) => ({
   name,

@@ -1,4 +1,4 @@
-import type { Operator } from './operator.js';
+import type { Operator } from './operator.ts';
 
 export interface Found {
   readonly check: string;

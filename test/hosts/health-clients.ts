@@ -1,8 +1,8 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { connect } from 'amqplib';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { toolSays } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { toolSays } from './states.ts';
 
 /** Connects AMQP clients that cause health findings on a node. */
 export async function clientsOf(lab: Lab, first: LabHost) {

@@ -3,12 +3,12 @@ import { readFileSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { checkNames } from '../../src/checks/finding.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { parseValid } from '../output/schemas.js';
-import { Operator } from './operator.js';
-import { outputOf } from './states.js';
+import { checkNames } from '../../src/checks/finding.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { parseValid } from '../output/schemas.ts';
+import { Operator } from './operator.ts';
+import { outputOf } from './states.ts';
 
 withLab('trixie', 'health --every', (lab) => {
   test('follows a named queue, alerts, and continues its recording after a kill', async ({ onTestFinished }) => {

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { outputOf, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { outputOf, toolSays } from './states.ts';
 
 const certificate = '/var/lib/rabbitmq/short.pem';
 const privateKey = '/var/lib/rabbitmq/short.key';

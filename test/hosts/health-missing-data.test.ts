@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { WatchRecord } from '../../src/watch/record.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { closedPort, startBalancer } from './balancer.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { healthRunner } from './health-asked.js';
-import { Operator } from './operator.js';
-import { outputOf, toolSays } from './states.js';
+import type { WatchRecord } from '../../src/watch/record.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { closedPort, startBalancer } from './balancer.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { healthRunner } from './health-asked.ts';
+import { Operator } from './operator.ts';
+import { outputOf, toolSays } from './states.ts';
 
 /** Thresholds that every node, and every queue with two messages, is beyond. */
 const strict = '--timeout 60 --memory 0.01 --disk 999999999 --file-descriptors 0.001 --queue-length 1'.split(' ');

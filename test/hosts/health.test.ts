@@ -1,17 +1,17 @@
 import { afterAll, expect, test } from 'vitest';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import { isDenied } from '../../src/versions/version-requirements.js';
-import { commandLinesIn } from '../cli/example-words.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { healthRunner, summarize } from './health-asked.js';
-import { clientsOf } from './health-clients.js';
-import { listenWithCertificate, stopVhost } from './health-faults.js';
-import type { Operator } from './operator.js';
-import { outputOf, toolSays } from './states.js';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import { isDenied } from '../../src/versions/version-requirements.ts';
+import { commandLinesIn } from '../cli/example-words.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { healthRunner, summarize } from './health-asked.ts';
+import { clientsOf } from './health-clients.ts';
+import { listenWithCertificate, stopVhost } from './health-faults.ts';
+import type { Operator } from './operator.ts';
+import { outputOf, toolSays } from './states.ts';
 
 withLab('trixie', 'health', (lab: () => Lab) => {
   let first: LabHost;

@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { expectRefusal, literally } from './refusals.js';
-import { ensureAlone, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { expectRefusal, literally } from './refusals.ts';
+import { ensureAlone, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 withLab('trixie', 'HTTP faults of a real node', (lab: () => Lab) => {
   let host: LabHost;

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { ensureCluster, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { ensureCluster, toolSays } from './states.ts';
 
 const leaveGroup = '{ok, _, _} = ra:remove_member(Server, {Group, node()})';
 const leaveRecord = `Without = fun(#{nodes := Nodes} = State) ->

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { runningOn, untilGone, untilRunning, Watched } from './processes.js';
-import { ensureAlone, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { runningOn, untilGone, untilRunning, Watched } from './processes.ts';
+import { ensureAlone, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const tail = 'log_tail_stream';
 

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
-import { ensureAlone, members, toolSays, withoutEscapes } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
+import { ensureAlone, members, toolSays, withoutEscapes } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie'])
   withLab(suite, 'join_cluster that must fail', (lab) => joinRefusals(suite, lab));

@@ -1,13 +1,13 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { balancerPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { Operator } from './operator.js';
-import { outputOf } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { balancerPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { Operator } from './operator.ts';
+import { outputOf } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 // One story: both hosts run HAProxy and keepalived, and the second also runs the broker.
 

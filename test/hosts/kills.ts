@@ -1,7 +1,7 @@
 // The kill tests of operations that need real hosts. test/operations/every-run-can-be-ended.test.ts lists them.
 import { expect } from 'vitest';
-import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import type { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
+import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import type { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
 
 /** Kills a cold backup while it starts its first node, and resumes it. */
 export async function killColdBackup(operator: UpgradeOperator, directory: string, options: readonly string[]) {

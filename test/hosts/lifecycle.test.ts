@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import type { Operator } from './operator.js';
-import { runningOn, Watched } from './processes.js';
-import { members, toolSays } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import type { Operator } from './operator.ts';
+import { runningOn, Watched } from './processes.ts';
+import { members, toolSays } from './states.ts';
 
 /** Destructive commands. Each test continues from the state that the previous one left. */
 withLab('trixie', 'stop, shutdown, wait, force_boot and force_reset', (lab: () => Lab) => {

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { writeConfig } from './config-file.js';
-import { pluginBench, publishKey, takeAll } from './plugin-bench.js';
-import { ensureAlone, outputOf } from './states.js';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { writeConfig } from './config-file.ts';
+import { pluginBench, publishKey, takeAll } from './plugin-bench.ts';
+import { ensureAlone, outputOf } from './states.ts';
 
 const password = 'SEC p@ss:/?#%"\\$&+é€ RET';
 /** Matches parts of the password, as text or as a list of bytes. */

@@ -3,15 +3,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { asAdministrator } from './as-administrator.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { Operator } from './operator.js';
-import { runningMembers } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { Operator } from './operator.ts';
+import { runningMembers } from './states.ts';
 
 withLab('trixie', 'the output of a login shell', (lab) => {
   let hosts: readonly LabHost[] = [];

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { Operator } from './operator.js';
-import { dropBacklogs, ensureAlone, members, outputOf, runningMembers, toolSays } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Operator } from './operator.ts';
+import { dropBacklogs, ensureAlone, members, outputOf, runningMembers, toolSays } from './states.ts';
 
 for (const suite of runsTier('all') ? ['bookworm', 'trixie'] : ['trixie']) withLab(suite, 'the main job', mainJob);
 

@@ -1,5 +1,5 @@
-import type { LabHost } from '../lab/lab-host.js';
-import { outputOf, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { outputOf, toolSays } from './states.ts';
 
 /** Binds the management API to the node's loopback address, as if behind a firewall. The broker keeps running. */
 export async function closeToOutside(host: LabHost): Promise<void> {

@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { findTraffic, loseTraffic } from '../lab/network.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
-import { ensureAlone } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { findTraffic, loseTraffic } from '../lab/network.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
+import { ensureAlone } from './states.ts';
 
 /** An expression that returns its start and end times. All hosts of a lab share one clock. */
 const span = '{erlang:system_time(millisecond), timer:sleep(4000), erlang:system_time(millisecond)}.';

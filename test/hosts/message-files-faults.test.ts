@@ -1,13 +1,13 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { run } from '../lab/child-process.js';
-import { installMissing } from '../lab/debian-packages.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { openToAll, speakTls } from './management-port.js';
-import { linesOf, MessageScene, upTo, watch } from './message-files/scene.js';
-import { Operator } from './operator.js';
-import { toolSays } from './states.js';
+import { run } from '../lab/child-process.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { openToAll, speakTls } from './management-port.ts';
+import { linesOf, MessageScene, upTo, watch } from './message-files/scene.ts';
+import { Operator } from './operator.ts';
+import { toolSays } from './states.ts';
 
 const total = 8000;
 /** The lines of a load. */

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import { installMissing } from '../lab/debian-packages.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { withPeer } from './cluster-of-two.js';
-import { linesOf, MessageScene, upTo } from './message-files/scene.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { withPeer } from './cluster-of-two.ts';
+import { linesOf, MessageScene, upTo } from './message-files/scene.ts';
 
 withLab('trixie', 'dump-messages and load-messages', (lab) => {
   let scene: MessageScene;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { linesOf, MessageScene, upTo, watch } from './message-files/scene.js';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { linesOf, MessageScene, upTo, watch } from './message-files/scene.ts';
 
 withLab('trixie', 'load-messages into a queue with a lease', (lab) => {
   let scene: MessageScene;

@@ -1,11 +1,11 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { pluginBench, publishKey } from './plugin-bench.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { pluginBench, publishKey } from './plugin-bench.ts';
 
 withLab('trixie', 'commands that could lose messages or show secrets', (lab) => {
   const bench = pluginBench(lab, () => ['rabbitmq_shovel'], ['safe']);

@@ -1,9 +1,9 @@
 import { beforeAll, describe } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { describeLosses } from './migration/losses.js';
-import { describeRoutes } from './migration/routes.js';
-import { enablePlugins } from './migration/scene.js';
-import { runningMembers } from './states.js';
+import { withLab } from '../lab/with-lab.ts';
+import { describeLosses } from './migration/losses.ts';
+import { describeRoutes } from './migration/routes.ts';
+import { enablePlugins } from './migration/scene.ts';
+import { runningMembers } from './states.ts';
 
 withLab('bookworm', 'migrate-queues with mirrored queues on three nodes', (lab) => {
   beforeAll(async () => {

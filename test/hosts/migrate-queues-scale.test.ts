@@ -1,14 +1,14 @@
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { mapSideBySide } from '../../src/async/side-by-side.js';
-import type { Lab } from '../lab/lab.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { reportToStderr } from '../lab/report.js';
-import { withLab } from '../lab/with-lab.js';
-import { bodies, enablePlugins, numbers, Scene } from './migration/scene.js';
-import { Operator } from './operator.js';
-import { Meter } from './scale/meter.js';
-import { migrateShortQueues } from './scale/migrate-short-queues.js';
-import { outputOf, peerOf, runningMembers, toolSays } from './states.js';
+import { mapSideBySide } from '../../src/async/side-by-side.ts';
+import type { Lab } from '../lab/lab.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { bodies, enablePlugins, numbers, Scene } from './migration/scene.ts';
+import { Operator } from './operator.ts';
+import { Meter } from './scale/meter.ts';
+import { migrateShortQueues } from './scale/migrate-short-queues.ts';
+import { outputOf, peerOf, runningMembers, toolSays } from './states.ts';
 
 describe('migrate-queues', () => withLab('trixie', 'large and hosted brokers', describeRuns));
 

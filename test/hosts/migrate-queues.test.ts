@@ -1,14 +1,14 @@
 import { beforeAll, describe } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { describeBackups } from './migration/backups.js';
-import { describeChanges } from './migration/changes.js';
-import { describeHashKeys } from './migration/hash-keys.js';
-import { describeLosses } from './migration/losses.js';
-import { describeRoutes } from './migration/routes.js';
-import { describeMigration } from './migration/scenarios.js';
-import { enablePlugins } from './migration/scene.js';
-import { describeStoredMigrations } from './migration/stored.js';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { describeBackups } from './migration/backups.ts';
+import { describeChanges } from './migration/changes.ts';
+import { describeHashKeys } from './migration/hash-keys.ts';
+import { describeLosses } from './migration/losses.ts';
+import { describeRoutes } from './migration/routes.ts';
+import { describeMigration } from './migration/scenarios.ts';
+import { enablePlugins } from './migration/scene.ts';
+import { describeStoredMigrations } from './migration/stored.ts';
 
 // test/upgrade-hosts/migrated-release.test.ts runs the same scenarios with mirrored queues.
 for (const suite of runsTier('all') ? ['3.13', 'trixie', '4.2', 'forky'] : ['trixie'])

@@ -1,10 +1,10 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import type { Operator } from './operator.js';
-import { outputOf, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import type { Operator } from './operator.ts';
+import { outputOf, toolSays } from './states.ts';
 
 for (const suite of ['bookworm', '3.13'])
   withLab(suite, 'a mirror that has ended, with management.enable_queue_totals', (lab) => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
-import { ensureAlone } from './states.js';
+import { withLab } from '../lab/with-lab.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone } from './states.ts';
 
 const vhost = 'a b/c';
 

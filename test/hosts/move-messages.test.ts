@@ -1,12 +1,12 @@
 import { connect as connectSocket } from 'node:net';
 import type { Options } from 'amqplib';
 import { afterEach, describe, expect, test } from 'vitest';
-import { AmqpSession } from '../../src/amqp/session.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { withPeer } from './cluster-of-two.js';
-import { bodyOf, moveScene, range, vhost } from './move-scene.js';
+import { AmqpSession } from '../../src/amqp/session.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { withPeer } from './cluster-of-two.ts';
+import { bodyOf, moveScene, range, vhost } from './move-scene.ts';
 
 const typed = (type: string, value: unknown) => ({ '!': type, value });
 const headers = {

@@ -2,10 +2,10 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { type ChannelModel, type ConfirmChannel, connect, type Message, type Options } from 'amqplib';
 import { afterAll, beforeAll, expect } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { pluginBench } from './plugin-bench.js';
-import { peerOf } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { pluginBench } from './plugin-bench.ts';
+import { peerOf } from './states.ts';
 
 export const vhost = 'moves';
 type Table = Readonly<Record<string, unknown>>;

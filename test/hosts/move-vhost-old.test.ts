@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { reportToStderr as report } from '../lab/report.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import type { Broker } from './move-vhost/broker.js';
-import { back, moveScene, range, there } from './move-vhost/scene.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { reportToStderr as report } from '../lab/report.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import type { Broker } from './move-vhost/broker.ts';
+import { back, moveScene, range, there } from './move-vhost/scene.ts';
 
 const queues = { classic: {}, quorum: { 'x-queue-type': 'quorum' } };
 const policy = { pattern: '^classic$', 'apply-to': 'queues', priority: 3, definition: { 'max-length': 100_000 } };

@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { killVhostMove } from './move-vhost/kills.js';
-import { back, moveScene, range, there } from './move-vhost/scene.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { killVhostMove } from './move-vhost/kills.ts';
+import { back, moveScene, range, there } from './move-vhost/scene.ts';
 
 withLab('trixie', 'move-vhost', (lab) => {
   beforeAll(() => lab().reset());

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { installMissing } from '../lab/debian-packages.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { moveScene, range, vhost } from './move-scene.js';
-import { peerOf } from './states.js';
+import { installMissing } from '../lab/debian-packages.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { moveScene, range, vhost } from './move-scene.ts';
+import { peerOf } from './states.ts';
 
 const tasks = fileURLToPath(new URL('celery-tasks.py', import.meta.url));
 const deadLettersTo = (queue: string) => ({ 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue });

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { expectDone } from '../upgrade-hosts/run-with-fault.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { expectDone } from '../upgrade-hosts/run-with-fault.ts';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { toolSays } from './states.ts';
 
 // Up to 3.12, MQTT keeps its client ids in a Raft group. The Ra of 3.8 has fewer queries than later ones.
 for (const suite of ['bullseye', '3.12']) {

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
-import { ensureAlone, members, runningMembers, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, members, runningMembers, toolSays } from './states.ts';
 
 withLab('trixie', 'a named cluster', (lab) =>
   withLab('forky', 'beside another one', (otherLab) => {

@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { Sessions } from '../traffic/sessions.js';
-import { lineWithWords } from './advice/advised-line.js';
-import { Operator } from './operator.js';
-import { outputOf } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { Sessions } from '../traffic/sessions.ts';
+import { lineWithWords } from './advice/advised-line.ts';
+import { Operator } from './operator.ts';
+import { outputOf } from './states.ts';
 
 interface Scenario {
   readonly size: number;

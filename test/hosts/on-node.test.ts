@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { Operator } from './operator.js';
-import { untilGone, Watched } from './processes.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { Operator } from './operator.ts';
+import { untilGone, Watched } from './processes.ts';
 
 withLab('bookworm', 'on-node', (lab: () => Lab) => {
   let first: LabHost;

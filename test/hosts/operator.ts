@@ -2,10 +2,10 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { programArgv } from '../helpers/program.js';
-import { type Finished, run, tryRun } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import { type ConfigOptions, writeConfig } from './config-file.js';
+import { programArgv } from '../helpers/program.ts';
+import { type Finished, run, tryRun } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import { type ConfigOptions, writeConfig } from './config-file.ts';
 
 export interface RunAs {
   readonly input?: string;

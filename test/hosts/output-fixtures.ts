@@ -1,10 +1,10 @@
 import { connect } from 'amqplib';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { hasStreams, startPluginClients } from '../parity/plugin-clients.js';
-import { changePlugins, onFirstHost } from '../parity/plugins-of-host.js';
-import { takeLease } from '../parity/sole-connection.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { hasStreams, startPluginClients } from '../parity/plugin-clients.ts';
+import { changePlugins, onFirstHost } from '../parity/plugins-of-host.ts';
+import { takeLease } from '../parity/sole-connection.ts';
 
 /** Values that a careless conversion changes: text that looks like other types, and lists that look like text. */
 export const queueArguments = {

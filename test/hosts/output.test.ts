@@ -1,22 +1,22 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import { run, table } from '../cli/world.js';
-import type { Lab } from '../lab/lab.js';
-import { chosenSuites } from '../lab/needed-labs.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { parseValid } from '../output/schemas.js';
-import { blankFirstHost } from '../parity/fixtures.js';
-import { onFirstHost } from '../parity/plugins-of-host.js';
-import { versionOf } from '../parity/suites.js';
-import { runsTier } from '../runner/tiers.js';
-import { commands } from '../surface/snapshot.js';
-import { writeConfig } from './config-file.js';
-import { Operator } from './operator.js';
-import { fillBroker, queueArguments } from './output-fixtures.js';
-import { changing, mayBeEmpty, outputLines } from './output-lines.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import { run, table } from '../cli/world.ts';
+import type { Lab } from '../lab/lab.ts';
+import { chosenSuites } from '../lab/needed-labs.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { parseValid } from '../output/schemas.ts';
+import { blankFirstHost } from '../parity/fixtures.ts';
+import { onFirstHost } from '../parity/plugins-of-host.ts';
+import { versionOf } from '../parity/suites.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { commands } from '../surface/snapshot.ts';
+import { writeConfig } from './config-file.ts';
+import { Operator } from './operator.ts';
+import { fillBroker, queueArguments } from './output-fixtures.ts';
+import { changing, mayBeEmpty, outputLines } from './output-lines.ts';
 
 const sweeps = runsTier('all');
 

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { Operator } from './operator.js';
-import { toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Operator } from './operator.ts';
+import { toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 /** A command that locks rabbitctl out exits like the node tool, and explains how to recover. */
 withLab('trixie', 'commands that change the user of rabbitctl itself', (lab: () => Lab) => {

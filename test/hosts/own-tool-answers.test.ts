@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { closeToOutside, managementPlugin, openToAll } from './management-port.js';
-import { Operator } from './operator.js';
-import { expectRefusal } from './refusals.js';
-import { ensureAlone, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { closeToOutside, managementPlugin, openToAll } from './management-port.ts';
+import { Operator } from './operator.ts';
+import { expectRefusal } from './refusals.ts';
+import { ensureAlone, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 withLab('trixie', 'where HTTP cannot answer', (lab: () => Lab) => {
   let host: LabHost;

@@ -1,9 +1,9 @@
-import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { publishAll } from '../traffic/messages-kept.js';
-import { asAdministrator } from './as-administrator.js';
-import { toolSays } from './states.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { publishAll } from '../traffic/messages-kept.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { toolSays } from './states.ts';
 
 /** Has the effect of `management.disable_stats` on all running members. */
 export const disableStatistics = (host: LabHost, off: boolean): Promise<string> =>

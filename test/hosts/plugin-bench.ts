@@ -1,9 +1,9 @@
 import { afterAll, beforeAll } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
 
 export interface PluginBench {
   /** The first host of the lab. */

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { connect } from 'amqplib';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { startPluginClients } from '../parity/plugin-clients.js';
-import { pluginBench } from './plugin-bench.js';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { startPluginClients } from '../parity/plugin-clients.ts';
+import { pluginBench } from './plugin-bench.ts';
 
 async function openChannel({ username, password }: Lab, hostname: string) {
   const connection = await connect({ hostname, username, password });

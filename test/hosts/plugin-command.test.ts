@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 withLab('bookworm', 'a command from a third-party plugin', (lab: () => Lab) => {
   let host: LabHost;

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { Operator } from './operator.js';
-import { outputOf } from './states.js';
-import { sudoersLines } from './sudoers-lines.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Operator } from './operator.ts';
+import { outputOf } from './states.ts';
+import { sudoersLines } from './sudoers-lines.ts';
 
 const list = '/etc/rabbitmq/enabled_plugins';
 const community = '/usr/lib/rabbitmq/plugins/acme-1.0.0';

@@ -1,8 +1,8 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import type { Finished } from '../lab/child-process.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { Grid } from '../watch/screen.js';
+import type { Finished } from '../lab/child-process.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { Grid } from '../watch/screen.ts';
 
 /** Collects the output and exit code of a child process. */
 export class Watched {

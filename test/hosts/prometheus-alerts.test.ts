@@ -4,17 +4,17 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { expect, onTestFinished, test } from 'vitest';
-import { thresholds } from '../../src/config/health-thresholds.js';
-import { tryRun } from '../lab/child-process.js';
-import { labUnavailable, unpackedPackage } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { closedPort } from './balancer.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf } from './states.js';
+import { thresholds } from '../../src/config/health-thresholds.ts';
+import { tryRun } from '../lab/child-process.ts';
+import { labUnavailable, unpackedPackage } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { closedPort } from './balancer.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf } from './states.ts';
 
 const program = async (name: string) => join(await unpackedPackage('prometheus'), 'usr/bin', name);
 

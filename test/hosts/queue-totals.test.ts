@@ -2,13 +2,13 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { bodies, numbers, Scene } from './migration/scene.js';
-import type { Operator } from './operator.js';
-import { outputOf, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { bodies, numbers, Scene } from './migration/scene.ts';
+import type { Operator } from './operator.ts';
+import { outputOf, toolSays } from './states.ts';
 
 const allQueues = ['alive', 'events', 'plain', 'voted'];
 const queuesOf = (text: string) =>

@@ -1,21 +1,21 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { listQueues } from '../../src/api/queues.js';
-import { policyMismatches } from '../../src/queues/quorum/convert.js';
-import { reassignPolicies } from '../../src/queues/quorum/policies.js';
-import { declarations, redeclarationOutcome } from '../../src/queues/quorum/redeclaration.js';
-import { convertSettings, droppableFeatures, foreignKeys, type Settings } from '../../src/queues/quorum/settings.js';
-import type { VhostPlan } from '../../src/runs/migration/plan/vhost-plan.js';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import { findRefusals } from '../../src/versions/refusals/refusals.js';
-import { api } from '../api/servers.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf, toolSays } from './states.js';
+import { listQueues } from '../../src/api/queues.ts';
+import { policyMismatches } from '../../src/queues/quorum/convert.ts';
+import { reassignPolicies } from '../../src/queues/quorum/policies.ts';
+import { declarations, redeclarationOutcome } from '../../src/queues/quorum/redeclaration.ts';
+import { convertSettings, droppableFeatures, foreignKeys, type Settings } from '../../src/queues/quorum/settings.ts';
+import type { VhostPlan } from '../../src/runs/migration/plan/vhost-plan.ts';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import { findRefusals } from '../../src/versions/refusals/refusals.ts';
+import { api } from '../api/servers.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf, toolSays } from './states.ts';
 
 for (const suite of ['bullseye', 'bookworm', 'trixie', 'forky'])
   withLab(suite, 'conversion to quorum queues', conversion);

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { compareVersions } from '../../src/versions/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
 import {
   logins,
   passwordHash,
@@ -9,10 +9,10 @@ import {
   recordingFile,
   recordingOf,
   table,
-} from '../api/recordings.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { givenSuites } from '../lab/repacked.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
+} from '../api/recordings.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { givenSuites } from '../lab/repacked.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
 
 for (const suite of ['bullseye', 'bookworm', '3.12', '3.13', 'trixie', '4.1', '4.2', 'forky', ...givenSuites]) {
   withOwnLab({ suite, hosts: 1, prefix: 'rec' }, 'the recorded HTTP answers', (lab) => {

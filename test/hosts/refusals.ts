@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import type { Operator } from './operator.js';
+import type { Operator } from './operator.ts';
 
 /** Expects a command to exit with `code`, print nothing on stdout, and print all of `says` on stderr. */
 export async function expectRefusal(

@@ -1,11 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { consuming, startApplication } from '../traffic/application.js';
-import { lineWithWords } from './advice/advised-line.js';
-import { asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { consuming, startApplication } from '../traffic/application.ts';
+import { lineWithWords } from './advice/advised-line.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
 
 withLab('trixie', 'a restart after which clients are refused', (lab) => {
   test('pauses, names the client, and ends once the advice is typed', async () => {

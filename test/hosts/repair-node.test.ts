@@ -1,8 +1,8 @@
 import { afterAll, test } from 'vitest';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import { withLab } from '../lab/with-lab.js';
-import { incidentScene } from './advice/incident-scene.js';
-import { lastingPartition } from './advice/incidents.js';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { incidentScene } from './advice/incident-scene.ts';
+import { lastingPartition } from './advice/incidents.ts';
 
 // The other incidents are sweeps: test/hosts/advice/incidents-*.test.ts.
 withLab('trixie', 'repair-node', (lab) => {

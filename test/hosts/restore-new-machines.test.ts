@@ -1,4 +1,4 @@
-import { withLab } from '../lab/with-lab.js';
-import { restoreOntoNewMachines } from './new-machines-restore.js';
+import { withLab } from '../lab/with-lab.ts';
+import { restoreOntoNewMachines } from './new-machines-restore.ts';
 
 withLab('trixie', 'a restore onto new machines', (lab) => restoreOntoNewMachines(lab, { size: 2 }));

@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { deadPort } from '../cluster/fake-broker.js';
-import { installWithoutStarting } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
+import { deadPort } from '../cluster/fake-broker.ts';
+import { installWithoutStarting } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
 
 type Server = 'nginx' | 'Apache';
 

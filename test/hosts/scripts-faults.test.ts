@@ -2,12 +2,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { beforeAll, expect, test } from 'vitest';
-import { run, World } from '../cli/world.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { closedPort } from './balancer.js';
-import { Operator } from './operator.js';
+import { run, World } from '../cli/world.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { closedPort } from './balancer.ts';
+import { Operator } from './operator.ts';
 
 withLab('trixie', 'waits and --prune-bindings on three nodes', (lab) => {
   let [first, second, third] = [] as unknown as [LabHost, LabHost, LabHost];

@@ -4,18 +4,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { beforeAll, expect, test } from 'vitest';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import { run, World } from '../cli/world.js';
-import { programArgv } from '../helpers/program.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { closedPort, startBalancer } from './balancer.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import { documentedBlock } from './documented-block.js';
-import { localEnvironment, Operator } from './operator.js';
-import { toolSays } from './states.js';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import { run, World } from '../cli/world.ts';
+import { programArgv } from '../helpers/program.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { closedPort, startBalancer } from './balancer.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import { documentedBlock } from './documented-block.ts';
+import { localEnvironment, Operator } from './operator.ts';
+import { toolSays } from './states.ts';
 
 const absent = [
   ...['delete_queue nix', 'delete_queue nix -p nix', 'purge_queue nix', 'delete_vhost nix', 'delete_user nix'],

@@ -1,9 +1,9 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { hangingAdvice } from '../../src/checks/nodes/reach.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import { hangingAdvice } from '../../src/checks/nodes/reach.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 import {
   removeSecondBroker,
   second,
@@ -12,16 +12,16 @@ import {
   secondStartArgv,
   secondUnit,
   startSecondBroker,
-} from '../lab/second-broker.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { expectDone } from '../upgrade-hosts/run-with-fault.js';
-import { withTraffic } from '../upgrade-hosts/traffic-through.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
-import { ensureCluster, runningMembers, toolSays } from './states.js';
+} from '../lab/second-broker.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { expectDone } from '../upgrade-hosts/run-with-fault.ts';
+import { withTraffic } from '../upgrade-hosts/traffic-through.ts';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
+import { ensureCluster, runningMembers, toolSays } from './states.ts';
 
 withLab('trixie', 'a second broker on one machine', (lab) => twoBrokers(lab, false));
 if (runsTier('all')) withLab('trixie', 'two services on one machine', (lab) => twoBrokers(lab, true));

@@ -1,15 +1,15 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { watchCommandLines } from './command-lines.js';
-import { closeToOutside, openToAll } from './management-port.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
-import { ensureAlone, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { watchCommandLines } from './command-lines.ts';
+import { closeToOutside, openToAll } from './management-port.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
+import { ensureAlone, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const newPassword = 'n3w-S3cret-of-alice';
 

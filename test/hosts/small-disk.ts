@@ -1,5 +1,5 @@
-import type { LabHost } from '../lab/lab-host.js';
-import { outputOf } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { outputOf } from './states.ts';
 
 /**
  * Moves the broker's data to a 200 MB file system and fills all but 20 MB, which is below RabbitMQ's limit. Returns a

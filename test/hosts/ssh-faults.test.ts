@@ -1,16 +1,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { run } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import type { ConfigValues } from './config-file.js';
-import { Operator } from './operator.js';
-import { untilRunning, Watched } from './processes.js';
-import { expectRefusal } from './refusals.js';
-import { outputOf } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import { run } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import type { ConfigValues } from './config-file.ts';
+import { Operator } from './operator.ts';
+import { untilRunning, Watched } from './processes.ts';
+import { expectRefusal } from './refusals.ts';
+import { outputOf } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 // Uses bookworm: after failed logins, the sshd of trixie penalises the next client.
 withLab('bookworm', 'SSH faults of a real host', (lab: () => Lab) => {

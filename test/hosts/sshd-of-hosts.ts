@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Interrupted } from '../../src/errors.js';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { awkwardArguments } from '../ssh/awkward.js';
-import { lastHosts } from './two-hosts.js';
+import { Interrupted } from '../../src/errors.ts';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { awkwardArguments } from '../ssh/awkward.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const keyTypes: Readonly<Record<string, readonly string[]>> = {
   'an Ed25519 key': ['-t', 'ed25519'],

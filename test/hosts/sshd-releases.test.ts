@@ -1,7 +1,7 @@
 import { describe } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { describeSshd } from './sshd-of-hosts.js';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { describeSshd } from './sshd-of-hosts.ts';
 
 // Tests OpenSSH 10.0, and 9.2 in the sweeps. In test/upgrade-hosts, mirrored-release.test.ts tests the sshd of Debian
 // 11, and khepri-release.test.ts that of the release after Debian 13.

@@ -1,7 +1,7 @@
-import type { Finished } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { membersAt } from '../lab/management.js';
+import type { Finished } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { membersAt } from '../lab/management.ts';
 
 /** Returns the stdout of rabbitmqctl on the host. Throws on a non-zero exit code. */
 export async function toolSays(host: LabHost, ...argv: readonly string[]): Promise<string> {

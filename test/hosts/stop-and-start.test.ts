@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { asAdministrator } from './as-administrator.js';
-import { ensureCluster, runningMembers, toolSays } from './states.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { ensureCluster, runningMembers, toolSays } from './states.ts';
 
 /** A refusal changes nothing, and a killed stop or start resumes. */
 withLab('trixie', 'a whole cluster is stopped and started', (lab) => {

@@ -1,16 +1,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { systemdLauncher } from '../../src/ssh/launcher.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { expectDone, pausedIn, runAndAct } from '../upgrade-hosts/run-with-fault.js';
-import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.js';
-import { ensureAlone, members, outputOf, runningMembers } from './states.js';
+import { systemdLauncher } from '../../src/ssh/launcher.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { expectDone, pausedIn, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
+import { UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
+import { ensureAlone, members, outputOf, runningMembers } from './states.ts';
 
 const custom = (version: string) => [
   ...['--stop-command', 'sudo systemctl stop rabbitmq-server'],

@@ -1,11 +1,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { expect, test } from 'vitest';
-import { stateDirectory } from '../../src/runs/records/journal.js';
-import { accountName } from '../../src/system/account.js';
-import { withLab } from '../lab/with-lab.js';
-import { restoreRun, storedPath } from '../operations/stored-run.js';
-import { moveScene, range, vhost } from './move-scene.js';
+import { stateDirectory } from '../../src/runs/records/journal.ts';
+import { accountName } from '../../src/system/account.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { restoreRun, storedPath } from '../operations/stored-run.ts';
+import { moveScene, range, vhost } from './move-scene.ts';
 
 const death = { queue: 'orders', reason: 'rejected', count: 1, exchange: '', 'routing-keys': ['k'] };
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
 
 withLab('bullseye', 'the node tool of 3.8 behind sudo', (lab) => {
   test('lists a virtual host whose name is not Latin-1', async ({ onTestFinished }) => {

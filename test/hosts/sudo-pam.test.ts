@@ -1,21 +1,21 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
-import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.js';
-import { run } from '../lab/child-process.js';
-import { unpackedPackage } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { addFortunes, addPamScript, removeFortunes } from './pam-modules.js';
-import { untilGone, untilRunning, Watched } from './processes.js';
-import { ensureAlone, outputOf } from './states.js';
-import { sudoersLines } from './sudoers-lines.js';
+import { toolArgv } from '../../src/machines/broker/rabbitmqctl.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.ts';
+import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.ts';
+import { run } from '../lab/child-process.ts';
+import { unpackedPackage } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { addFortunes, addPamScript, removeFortunes } from './pam-modules.ts';
+import { untilGone, untilRunning, Watched } from './processes.ts';
+import { ensureAlone, outputOf } from './states.ts';
+import { sudoersLines } from './sudoers-lines.ts';
 
 const addUser =
   'useradd -m -s /bin/bash deploy; cp -r /home/ops/.ssh /home/deploy/; chown -R deploy: /home/deploy/.ssh';

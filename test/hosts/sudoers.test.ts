@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { dropBacklogs, ensureAlone, outputOf } from './states.js';
-import { sudoersLines } from './sudoers-lines.js';
-import { lastHosts } from './two-hosts.js';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { dropBacklogs, ensureAlone, outputOf } from './states.ts';
+import { sudoersLines } from './sudoers-lines.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const may = {
   everything: [

@@ -1,11 +1,11 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { run } from '../lab/child-process.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { outputOf } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import { run } from '../lab/child-process.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { outputOf } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const planted = {
   setting: 'pl4nted-in-conf',

@@ -1,5 +1,5 @@
-import { hasFeature } from '../../src/versions/capabilities.js';
-import type { Tag } from './tagged-users.js';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import type { Tag } from './tagged-users.ts';
 
 /** An HTTP request by the lab's administrator. The target of a DELETE may be missing. */
 export type Request = readonly [method: string, path: string, body?: unknown];

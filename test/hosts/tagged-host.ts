@@ -3,16 +3,16 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ChannelModel, connect } from 'amqplib';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Finished } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { blankFirstHost } from '../parity/fixtures.js';
-import { changePlugins } from '../parity/plugins-of-host.js';
-import { type AsAdministrator, asAdministrator } from './as-administrator.js';
-import type { Line, Request } from './tagged-commands.js';
-import { type Tag, TaggedUsers, tags } from './tagged-users.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Finished } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { blankFirstHost } from '../parity/fixtures.ts';
+import { changePlugins } from '../parity/plugins-of-host.ts';
+import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
+import type { Line, Request } from './tagged-commands.ts';
+import { type Tag, TaggedUsers, tags } from './tagged-users.ts';
 
 /** The first host of a lab, with one user per tag, and objects of each kind that belong to the administrator. */
 export class TaggedHost {

@@ -1,9 +1,9 @@
-import type { Finished } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { canRunHere, runOursHere } from '../parity/ours.js';
-import type { AsAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
+import type { Finished } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { canRunHere, runOursHere } from '../parity/ours.ts';
+import type { AsAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
 
 /** Ordered from the fewest rights to the most. */
 export const tags = ['none', 'management', 'policymaker', 'monitoring', 'administrator'] as const;

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { untilGone, untilRunning, Watched } from './processes.js';
-import { ensureAlone } from './states.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { untilGone, untilRunning, Watched } from './processes.ts';
+import { ensureAlone } from './states.ts';
 
 const ctrlC = '\u0003';
 /** The shell's answer, as opposed to the echoed input. */

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { run } from '../lab/child-process.js';
-import { installMissing } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { openToAll, speakTls } from './management-port.js';
-import { Operator } from './operator.js';
-import { expectRefusal } from './refusals.js';
-import { ensureAlone, outputOf } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import { run } from '../lab/child-process.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { openToAll, speakTls } from './management-port.ts';
+import { Operator } from './operator.ts';
+import { expectRefusal } from './refusals.ts';
+import { ensureAlone, outputOf } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 withLab('bookworm', 'a node with TLS', (lab: () => Lab) => {
   let host: LabHost;

@@ -1,17 +1,17 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { authorizationServer, given, refusing } from '../config/authorization-server.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { watchCommandLines } from './command-lines.js';
-import type { ConfigValues } from './config-file.js';
-import { Issuer } from './json-web-token.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
-import { ensureAlone, outputOf, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import { authorizationServer, given, refusing } from '../config/authorization-server.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { watchCommandLines } from './command-lines.ts';
+import type { ConfigValues } from './config-file.ts';
+import { Issuer } from './json-web-token.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
+import { ensureAlone, outputOf, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const plugin = 'rabbitmq_auth_backend_oauth2';
 const secret = 'cl1ent-S3cret';

@@ -1,5 +1,5 @@
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** Returns the last two hosts of a lab. Most tests need no more. */
 export function lastHosts({ prefix, hosts }: Lab): [LabHost, LabHost] {

@@ -1,11 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { quoteWords } from '../../src/text/quote.js';
-import { programArgv } from '../helpers/program.js';
-import { tryRun } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import { localEnvironment } from './operator.js';
+import { quoteWords } from '../../src/text/quote.ts';
+import { programArgv } from '../helpers/program.ts';
+import { tryRun } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import { localEnvironment } from './operator.ts';
 
 /**
  * Types a line into a shell in which `rabbitctl` and `ssh` reach the lab, and returns its output. The shell's home, with

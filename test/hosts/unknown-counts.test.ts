@@ -1,9 +1,9 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { clusterOfTwo } from './cluster-of-two.js';
-import type { Operator } from './operator.js';
-import { declareOnlyOn, disableStatistics, fill, messagesOf, verdictsIn } from './plan-data.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clusterOfTwo } from './cluster-of-two.ts';
+import type { Operator } from './operator.ts';
+import { declareOnlyOn, disableStatistics, fill, messagesOf, verdictsIn } from './plan-data.ts';
 
 withLab('trixie', 'the counts in a plan', (lab) => {
   let first: LabHost;

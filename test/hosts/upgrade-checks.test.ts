@@ -1,11 +1,11 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { hasFeature } from '../../src/versions/capabilities.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { Operator } from './operator.js';
-import { ensureAlone, outputOf, toolSays } from './states.js';
+import { hasFeature } from '../../src/versions/capabilities.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Operator } from './operator.ts';
+import { ensureAlone, outputOf, toolSays } from './states.ts';
 
 const conf = '/etc/rabbitmq/rabbitmq.conf';
 const vhost = 'upgrade-checks';

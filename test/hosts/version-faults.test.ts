@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
-import { toolSays } from './states.js';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
+import { toolSays } from './states.ts';
 
 withLab('4.1', 'a node tool whose JSON joins lists of strings', (lab) => {
   test('--output json keeps the lists', async ({ onTestFinished }) => {

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { asAdministrator } from './as-administrator.js';
-import { Operator } from './operator.js';
-import { screenOf, Watched } from './processes.js';
+import { withLab } from '../lab/with-lab.ts';
+import { asAdministrator } from './as-administrator.ts';
+import { Operator } from './operator.ts';
+import { screenOf, Watched } from './processes.ts';
 
 const vhost = 'watch/details';
 

@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { WatchRecord } from '../../src/watch/record.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { clientsOf } from './health-clients.js';
-import { Operator } from './operator.js';
-import { Watched } from './processes.js';
-import { ensureCluster, toolSays } from './states.js';
-import { lastHosts } from './two-hosts.js';
+import type { WatchRecord } from '../../src/watch/record.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { clientsOf } from './health-clients.ts';
+import { Operator } from './operator.ts';
+import { Watched } from './processes.ts';
+import { ensureCluster, toolSays } from './states.ts';
+import { lastHosts } from './two-hosts.ts';
 
 const usualScreen = '\x1b[?7h\x1b[?25h\x1b[?1049l';
 

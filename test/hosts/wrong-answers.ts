@@ -1,10 +1,10 @@
-import { compareVersions } from '../../src/versions/capabilities.js';
-import { hasCommand } from '../../src/versions/command-versions.js';
-import type { Finished } from '../lab/child-process.js';
-import { commands } from '../surface/snapshot.js';
-import type { Line, Lines } from './tagged-commands.js';
-import type { TaggedHost } from './tagged-host.js';
-import { type Tag, tags } from './tagged-users.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import { hasCommand } from '../../src/versions/command-versions.ts';
+import type { Finished } from '../lab/child-process.ts';
+import { commands } from '../surface/snapshot.ts';
+import type { Line, Lines } from './tagged-commands.ts';
+import type { TaggedHost } from './tagged-host.ts';
+import { type Tag, tags } from './tagged-users.ts';
 
 /**
  * Runs each line that the host's version supports as a user with each tag, and describes every wrong answer. An answer

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeOnce } from './cache.js';
-import { run, tryRun } from './child-process.js';
-import { calm } from './erlang-options.js';
-import { labRoot } from './places.js';
-import { debianRelease, isRepacked, repackedPackages, repackUnavailable, suiteRecipe } from './repacked.js';
-import { type Report, stopwatch } from './report.js';
+import { makeOnce } from './cache.ts';
+import { run, tryRun } from './child-process.ts';
+import { calm } from './erlang-options.ts';
+import { labRoot } from './places.ts';
+import { debianRelease, isRepacked, repackedPackages, repackUnavailable, suiteRecipe } from './repacked.ts';
+import { type Report, stopwatch } from './report.ts';
 
 /** The packages of every host. */
 const packages = [

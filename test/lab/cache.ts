@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { withLock } from './lock.js';
+import { withLock } from './lock.ts';
 
 /** Fills a directory once, in one process. The directory gets its final name only when it is complete. */
 export function makeOnce(directory: string, make: (unfinished: string) => Promise<void>): Promise<void> {

@@ -1,8 +1,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from './child-process.js';
-import type { LabRecord } from './lab-record.js';
-import { labPlaces } from './places.js';
+import { run } from './child-process.ts';
+import type { LabRecord } from './lab-record.ts';
+import { labPlaces } from './places.ts';
 
 const elliptic = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '30'];
 

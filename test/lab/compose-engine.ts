@@ -3,15 +3,15 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { baseSystem } from './base-system.js';
-import { makeOnce } from './cache.js';
-import { type Finished, run, tryRun } from './child-process.js';
-import { installMissing, labUnavailable } from './debian-packages.js';
-import { calm, calmTool } from './erlang-options.js';
-import { labRoot } from './places.js';
-import { repackUnavailable } from './repacked.js';
-import type { Report } from './report.js';
-import { until } from './until.js';
+import { baseSystem } from './base-system.ts';
+import { makeOnce } from './cache.ts';
+import { type Finished, run, tryRun } from './child-process.ts';
+import { installMissing, labUnavailable } from './debian-packages.ts';
+import { calm, calmTool } from './erlang-options.ts';
+import { labRoot } from './places.ts';
+import { repackUnavailable } from './repacked.ts';
+import type { Report } from './report.ts';
+import { until } from './until.ts';
 
 /** The series of the engine's only image, `rabbitmq:4.2-management`. */
 export const imageSeries = '4.2';

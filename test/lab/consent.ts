@@ -1,8 +1,8 @@
 import { createInterface } from 'node:readline';
-import { installRefusal, installSetting, labUnavailable, missingPackages } from './debian-packages.js';
-import { effectOfInstalling, withOwnApt } from './own-apt.js';
-import { labRoot } from './places.js';
-import { reportToStderr } from './report.js';
+import { installRefusal, installSetting, labUnavailable, missingPackages } from './debian-packages.ts';
+import { effectOfInstalling, withOwnApt } from './own-apt.ts';
+import { labRoot } from './places.ts';
+import { reportToStderr } from './report.ts';
 
 /**
  * Decides, before anything is installed, whether root may install the packages for hosts. If not, `labUnavailable` gives

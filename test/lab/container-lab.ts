@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe } from 'vitest';
-import { programArgv } from '../helpers/program.js';
-import { type Finished, run, type StartOptions, tryRun } from './child-process.js';
-import { labUnavailable } from './debian-packages.js';
-import { labRoot } from './places.js';
+import { programArgv } from '../helpers/program.ts';
+import { type Finished, run, type StartOptions, tryRun } from './child-process.ts';
+import { labUnavailable } from './debian-packages.ts';
+import { labRoot } from './places.ts';
 
 /** The lab has the images `rabbitmq:VERSION-management` of these two versions. */
 export const imageVersions = { old: '4.1.3', new: '4.2.5' } as const;

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { makeControlGroups, removeControlGroups } from './cgroup.js';
-import { run, type StartOptions, tryRun } from './child-process.js';
-import { namespaceOf } from './network.js';
-import { hostPlaces } from './places.js';
-import { until } from './until.js';
+import { makeControlGroups, removeControlGroups } from './cgroup.ts';
+import { run, type StartOptions, tryRun } from './child-process.ts';
+import { namespaceOf } from './network.ts';
+import { hostPlaces } from './places.ts';
+import { until } from './until.ts';
 
 /** Mounts the host's root as an overlay. The host writes to its own layer, never to the base system. */
 export async function mountRoot(prefix: string, host: string, base: string): Promise<string> {

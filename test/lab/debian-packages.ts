@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lacks } from '../helpers/programs.mjs';
-import { run, tryRun } from './child-process.js';
-import { withLock } from './lock.js';
-import { effectOfInstalling } from './own-apt.js';
-import { labRoot } from './places.js';
-import { type Report, reportToStderr } from './report.js';
+import { run, tryRun } from './child-process.ts';
+import { withLock } from './lock.ts';
+import { effectOfInstalling } from './own-apt.ts';
+import { labRoot } from './places.ts';
+import { type Report, reportToStderr } from './report.ts';
 
 /** What the demo and the tier `quick` install, so that one question can cover it. */
 export const labPackages = {

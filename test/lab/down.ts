@@ -1,12 +1,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { pullPlug, unmountRoot } from './container.js';
-import { fitInotifyLimit } from './inotify-limit.js';
-import { allRecords, isLeftBehind, type LabRecord, readRecord } from './lab-record.js';
-import { withLock } from './lock.js';
-import { countHosts, removeBridge, removeHostNetwork } from './network.js';
-import { labPlaces, labRoot } from './places.js';
-import { type Report, reportToStderr } from './report.js';
+import { pullPlug, unmountRoot } from './container.ts';
+import { fitInotifyLimit } from './inotify-limit.ts';
+import { allRecords, isLeftBehind, type LabRecord, readRecord } from './lab-record.ts';
+import { withLock } from './lock.ts';
+import { countHosts, removeBridge, removeHostNetwork } from './network.ts';
+import { labPlaces, labRoot } from './places.ts';
+import { type Report, reportToStderr } from './report.ts';
 
 /** Stops a lab's hosts and removes their networks and files. Does nothing if the lab is already down. */
 export async function takeDown(lab: LabRecord): Promise<void> {

@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { baseSystem } from './base-system.js';
-import { type Finished, run, tryRun } from './child-process.js';
-import { installMissing } from './debian-packages.js';
-import { labRoot } from './places.js';
-import type { Report } from './report.js';
-import { until } from './until.js';
+import { baseSystem } from './base-system.ts';
+import { type Finished, run, tryRun } from './child-process.ts';
+import { installMissing } from './debian-packages.ts';
+import { labRoot } from './places.ts';
+import type { Report } from './report.ts';
+import { until } from './until.ts';
 
 /** Podman's default runtime, crun, fails to start on machines where runc works. */
 const podman = ['podman', '--runtime', 'runc'];

@@ -1,7 +1,7 @@
-import { run } from './child-process.js';
-import { installMissing } from './debian-packages.js';
-import { namespaceOf } from './network.js';
-import { reportToStderr } from './report.js';
+import { run } from './child-process.ts';
+import { installMissing } from './debian-packages.ts';
+import { namespaceOf } from './network.ts';
+import { reportToStderr } from './report.ts';
 
 /** Silently drops all connections to a port of the host, or to a range such as `6000:6500`. */
 export async function closePort(host: string, port: number | string): Promise<void> {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { withLock } from './lock.js';
-import type { Report } from './report.js';
+import { withLock } from './lock.ts';
+import type { Report } from './report.ts';
 
 /** The note and its lock are machine-wide, like the limit. The process that restores it need not be the one that raised it. */
 const machineFiles = {

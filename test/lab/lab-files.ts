@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from './child-process.js';
-import type { LabRecord } from './lab-record.js';
-import { hostPlaces, labPlaces } from './places.js';
+import { run } from './child-process.ts';
+import type { LabRecord } from './lab-record.ts';
+import { hostPlaces, labPlaces } from './places.ts';
 
 /** Creates the SSH key that all users of all hosts accept. */
 export async function makeLoginKey(prefix: string): Promise<void> {

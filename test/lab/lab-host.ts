@@ -1,12 +1,12 @@
 import { connect } from 'node:net';
-import type { Finished, StartOptions } from './child-process.js';
-import { boot, isOn, pullPlug, runInside } from './container.js';
-import { calmTool } from './erlang-options.js';
-import type { HostRecord, LabRecord } from './lab-record.js';
-import { addAdministrator, rabbitVersionAt } from './management.js';
-import { findTraffic, loseTraffic } from './network.js';
-import { writeBrokerFiles } from './provision.js';
-import { until } from './until.js';
+import type { Finished, StartOptions } from './child-process.ts';
+import { boot, isOn, pullPlug, runInside } from './container.ts';
+import { calmTool } from './erlang-options.ts';
+import type { HostRecord, LabRecord } from './lab-record.ts';
+import { addAdministrator, rabbitVersionAt } from './management.ts';
+import { findTraffic, loseTraffic } from './network.ts';
+import { writeBrokerFiles } from './provision.ts';
+import { until } from './until.ts';
 
 const calmTools = `RABBITMQ_CTL_ERL_ARGS=${calmTool}`;
 const calmEnvironment = `echo '${calmTools}' >> /etc/environment

@@ -1,5 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { labPlaces, labsDirectory } from './places.js';
+import { labPlaces, labsDirectory } from './places.ts';
 
 export interface HostRecord {
   /** `mq1`. */

@@ -1,19 +1,19 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { baseSystem } from './base-system.js';
-import { makeCertificates } from './certificates.js';
-import { boot, mountRoot } from './container.js';
-import { installMissing, labPackages, labUnavailable } from './debian-packages.js';
-import { clearLeftBehind, takeDown } from './down.js';
-import { fitInotifyLimit } from './inotify-limit.js';
-import { makeLoginKey, writeLabFiles } from './lab-files.js';
-import { LabHost } from './lab-host.js';
-import { allRecords, type HostRecord, type LabRecord, readRecord, thisProcess, writeRecord } from './lab-record.js';
-import { withLock } from './lock.js';
-import { addBridge, addHostNetwork, bridgeExists, countHosts, freeSubnet } from './network.js';
-import { labPlaces } from './places.js';
-import { disableBroker, provision } from './provision.js';
-import { type Report, reportToStderr, stopwatch } from './report.js';
-import { endWithThisProcess } from './watcher.js';
+import { baseSystem } from './base-system.ts';
+import { makeCertificates } from './certificates.ts';
+import { boot, mountRoot } from './container.ts';
+import { installMissing, labPackages, labUnavailable } from './debian-packages.ts';
+import { clearLeftBehind, takeDown } from './down.ts';
+import { fitInotifyLimit } from './inotify-limit.ts';
+import { makeLoginKey, writeLabFiles } from './lab-files.ts';
+import { LabHost } from './lab-host.ts';
+import { allRecords, type HostRecord, type LabRecord, readRecord, thisProcess, writeRecord } from './lab-record.ts';
+import { withLock } from './lock.ts';
+import { addBridge, addHostNetwork, bridgeExists, countHosts, freeSubnet } from './network.ts';
+import { labPlaces } from './places.ts';
+import { disableBroker, provision } from './provision.ts';
+import { type Report, reportToStderr, stopwatch } from './report.ts';
+import { endWithThisProcess } from './watcher.ts';
 
 export interface LabOptions {
   /** A Debian release (bullseye, bookworm, trixie, forky) or a suite of repacked.ts (3.12, 3.13, 4.1, 4.2, 4.4.2). */

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isRunning, type ProcessIdentity, thisProcess } from './lab-record.js';
-import type { Report } from './report.js';
-import { until } from './until.js';
+import { isRunning, type ProcessIdentity, thisProcess } from './lab-record.ts';
+import type { Report } from './report.ts';
+import { until } from './until.ts';
 
 const variable = 'RABBITCTL_LOCAL_BROKERS';
 

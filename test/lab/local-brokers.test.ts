@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { labUnavailable } from './debian-packages.js';
-import { type LocalBrokers, startLocalBrokers } from './local-brokers.js';
+import { labUnavailable } from './debian-packages.ts';
+import { type LocalBrokers, startLocalBrokers } from './local-brokers.ts';
 
 const reason = labUnavailable();
 

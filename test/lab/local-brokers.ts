@@ -4,14 +4,14 @@ import { mkdirSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { type Finished, run, tryRun } from './child-process.js';
-import { installWithoutStarting } from './debian-packages.js';
-import { brokersDirectory, clearBrokers, clearBrokersLeftBehind, marker } from './local-broker-processes.js';
-import { writeLocalBrokerFiles } from './local-broker-settings.js';
-import { rabbitVersionAt } from './management.js';
-import { type Report, reportToStderr, stopwatch } from './report.js';
-import { until } from './until.js';
-import { endWithThisProcess } from './watcher.js';
+import { type Finished, run, tryRun } from './child-process.ts';
+import { installWithoutStarting } from './debian-packages.ts';
+import { brokersDirectory, clearBrokers, clearBrokersLeftBehind, marker } from './local-broker-processes.ts';
+import { writeLocalBrokerFiles } from './local-broker-settings.ts';
+import { rabbitVersionAt } from './management.ts';
+import { type Report, reportToStderr, stopwatch } from './report.ts';
+import { until } from './until.ts';
+import { endWithThisProcess } from './watcher.ts';
 
 export interface LocalBrokerOptions {
   /** The first broker's AMQP port; 5672 by default. The other brokers use the following ports. */

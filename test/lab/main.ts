@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
-import { baseSystem } from './base-system.js';
-import { installMissing, labUnavailable } from './debian-packages.js';
-import { takeDown } from './down.js';
-import { findLab, type Lab, upLab } from './lab.js';
-import type { LabHost } from './lab-host.js';
-import { allRecords, isLeftBehind, readRecord } from './lab-record.js';
-import { clearBrokers } from './local-broker-processes.js';
-import { startLocalBrokers } from './local-brokers.js';
-import { packagesOf, patchedPackages } from './packages.js';
-import { repackUnavailable } from './repacked.js';
-import { reportToStderr } from './report.js';
-import { processToEnd } from './watcher.js';
+import { baseSystem } from './base-system.ts';
+import { installMissing, labUnavailable } from './debian-packages.ts';
+import { takeDown } from './down.ts';
+import { findLab, type Lab, upLab } from './lab.ts';
+import type { LabHost } from './lab-host.ts';
+import { allRecords, isLeftBehind, readRecord } from './lab-record.ts';
+import { clearBrokers } from './local-broker-processes.ts';
+import { startLocalBrokers } from './local-brokers.ts';
+import { packagesOf, patchedPackages } from './packages.ts';
+import { repackUnavailable } from './repacked.ts';
+import { reportToStderr } from './report.ts';
+import { processToEnd } from './watcher.ts';
 
 const usage = `npm run lab -- COMMAND
 

@@ -1,5 +1,5 @@
-import { runsTier } from '../runner/tiers.js';
-import { givenSuites } from './repacked.js';
+import { runsTier } from '../runner/tiers.ts';
+import { givenSuites } from './repacked.ts';
 
 /**
  * The shared labs that test files need, in the form of RABBITCTL_LABS. Labs start before any test file is loaded, so

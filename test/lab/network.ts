@@ -1,5 +1,5 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { run, tryRun } from './child-process.js';
+import { run, tryRun } from './child-process.ts';
 
 /** Labs get 10.213.0.0/24, 10.213.1.0/24 and so on; this machine is .1 in each. */
 export const subnets = Array.from({ length: 250 }, (_, index) => `10.213.${index}`);

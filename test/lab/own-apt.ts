@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { run, tryRun } from './child-process.js';
+import { run, tryRun } from './child-process.ts';
 
 /**
  * Fetches the machine's package lists into a temporary directory, and gives `use` the start of an apt-get command that

@@ -1,4 +1,4 @@
-import type { LabHost } from './lab-host.js';
+import type { LabHost } from './lab-host.ts';
 
 /** A broker in the layout of RabbitMQ's generic Unix archive, in the home of a user who has no root. */
 export class OwnBroker {
@@ -6,12 +6,15 @@ export class OwnBroker {
   readonly home: string;
   readonly url: string;
 
+  readonly host: LabHost;
+  readonly user: 'nosudo' | 'pwsudo';
+  readonly offset: number;
+
   /** `offset` is added to the default ports. */
-  constructor(
-    readonly host: LabHost,
-    readonly user: 'nosudo' | 'pwsudo',
-    readonly offset: number,
-  ) {
+  constructor(host: LabHost, user: 'nosudo' | 'pwsudo', offset: number) {
+    this.host = host;
+    this.user = user;
+    this.offset = offset;
     this.node = `${user}@${host.name}`;
     this.home = `/home/${user}`;
     this.url = `http://${host.address}:${15672 + offset}`;

@@ -1,11 +1,11 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BaseSystem, baseSystem, machineMirror } from './base-system.js';
-import { makeOnce, packagesIn } from './cache.js';
-import { run } from './child-process.js';
-import { installMissing, labPackages, labUnavailable } from './debian-packages.js';
-import { debianRelease, isRepacked, repackedPackages } from './repacked.js';
-import { type Report, reportToStderr } from './report.js';
+import { type BaseSystem, baseSystem, machineMirror } from './base-system.ts';
+import { makeOnce, packagesIn } from './cache.ts';
+import { run } from './child-process.ts';
+import { installMissing, labPackages, labUnavailable } from './debian-packages.ts';
+import { debianRelease, isRepacked, repackedPackages } from './repacked.ts';
+import { type Report, reportToStderr } from './report.ts';
 
 /** Returns cached .deb files of the RabbitMQ and Erlang packages on a suite's hosts. A rollback needs them. */
 export function presentPackages(suite: string, report: Report = reportToStderr): Promise<readonly string[]> {

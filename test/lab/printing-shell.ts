@@ -1,4 +1,4 @@
-import type { LabHost } from './lab-host.js';
+import type { LabHost } from './lab-host.ts';
 
 /** Makes the login shell of `ops` and sudo print text before and after each command. */
 const printScript = `

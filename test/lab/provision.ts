@@ -1,10 +1,10 @@
 import { chmodSync, chownSync, copyFileSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { loginUsers } from './base-system.js';
-import { run } from './child-process.js';
-import type { HostRecord, LabRecord } from './lab-record.js';
-import { hostPlaces, labPlaces } from './places.js';
-import { isRepacked } from './repacked.js';
+import { loginUsers } from './base-system.ts';
+import { run } from './child-process.ts';
+import type { HostRecord, LabRecord } from './lab-record.ts';
+import { hostPlaces, labPlaces } from './places.ts';
+import { isRepacked } from './repacked.ts';
 
 /** Writes the host name, /etc/hosts, SSH keys and broker files to a host's root. */
 export async function provision(lab: LabRecord, host: HostRecord): Promise<void> {

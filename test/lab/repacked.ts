@@ -4,11 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import { makeOnce, packagesIn } from './cache.js';
-import { run } from './child-process.js';
-import { labRoot } from './places.js';
-import { type Report, reportToStderr } from './report.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import { makeOnce, packagesIn } from './cache.ts';
+import { run } from './child-process.ts';
+import { labRoot } from './places.ts';
+import { type Report, reportToStderr } from './report.ts';
 
 interface Build {
   readonly rabbitmq: string;

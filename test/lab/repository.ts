@@ -1,11 +1,11 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { run } from './child-process.js';
-import { installMissing } from './debian-packages.js';
-import type { Lab } from './lab.js';
-import type { LabHost } from './lab-host.js';
-import { hostPlaces } from './places.js';
-import { reportToStderr } from './report.js';
+import { run } from './child-process.ts';
+import { installMissing } from './debian-packages.ts';
+import type { Lab } from './lab.ts';
+import type { LabHost } from './lab-host.ts';
+import { hostPlaces } from './places.ts';
+import { reportToStderr } from './report.ts';
 
 /** The directory of a host's local apt repository. */
 const place = 'srv/repository';

@@ -1,9 +1,9 @@
 // Turns a Debian host into one whose RabbitMQ belongs to rpm and dnf. Debian has both programs, but no RPM of RabbitMQ.
-import type { Lab } from './lab.js';
-import type { LabHost } from './lab-host.js';
-import { dnfToolPackages } from './packages.js';
-import { erlangPackages } from './repacked.js';
-import { publish } from './repository.js';
+import type { Lab } from './lab.ts';
+import type { LabHost } from './lab-host.ts';
+import { dnfToolPackages } from './packages.ts';
+import { erlangPackages } from './repacked.ts';
+import { publish } from './repository.ts';
 
 /** Each RPM's %post script appends its release to this file. */
 export const scriptletLog = '/var/lib/rpm-scriptlets';

@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { mountRoot, pullPlug, unmountRoot } from './container.js';
-import type { Lab } from './lab.js';
-import type { LabHost } from './lab-host.js';
-import { hostPlaces } from './places.js';
+import { mountRoot, pullPlug, unmountRoot } from './container.ts';
+import type { Lab } from './lab.ts';
+import type { LabHost } from './lab-host.ts';
+import { hostPlaces } from './places.ts';
 
 /** A snapshot of the disks of all lab hosts: packages, settings, cluster, queues, messages. */
 export interface SavedCluster {

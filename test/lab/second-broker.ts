@@ -1,5 +1,5 @@
-import type { LabHost } from './lab-host.js';
-import { until } from './until.js';
+import type { LabHost } from './lab-host.ts';
+import { until } from './until.ts';
 
 /** AMQP and the HTTP API of a second broker on a host. */
 export const secondPorts = { amqp: 5673, management: 15673 } as const;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withLab } from './with-lab.js';
+import { withLab } from './with-lab.ts';
 
 for (const suite of ['bookworm', 'trixie']) {
   withLab(suite, 'shared hosts', (lab) => {

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import type { TestProject } from 'vitest/node';
-import { SuiteUnavailable } from './base-system.js';
-import { labUnavailable } from './debian-packages.js';
-import { findLab, type Lab, upLab } from './lab.js';
-import { readRecord } from './lab-record.js';
-import { neededLabs } from './needed-labs.js';
-import { type Report, reportToStderr, stopwatch } from './report.js';
+import { SuiteUnavailable } from './base-system.ts';
+import { labUnavailable } from './debian-packages.ts';
+import { findLab, type Lab, upLab } from './lab.ts';
+import { readRecord } from './lab-record.ts';
+import { neededLabs } from './needed-labs.ts';
+import { type Report, reportToStderr, stopwatch } from './report.ts';
 
 /** Describes the shared hosts to the tests; read it with `withLab`. */
 export interface SharedLabs {
@@ -34,7 +34,7 @@ export default async function setup({ vitest }: TestProject): Promise<(() => Pro
   const root = vitest.getRootProject();
   if (root.getProvidedContext().sharedLabs !== undefined) return undefined;
   const sources = vitest.state.getPaths().map((file) => readFileSync(file, 'utf8'));
-  const withSharedLabs = sources.filter((source) => /\/(with-lab|describe-rows)\.js'/.test(source));
+  const withSharedLabs = sources.filter((source) => /\/(with-lab|describe-rows)\.ts'/.test(source));
   return startShared(root, process.env.RABBITCTL_LABS ?? neededLabs(withSharedLabs));
 }
 

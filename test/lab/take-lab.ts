@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { findLab, type Lab } from './lab.js';
-import { labRoot } from './places.js';
+import { findLab, type Lab } from './lab.ts';
+import { labRoot } from './places.ts';
 
 export interface TakenLab {
   readonly lab: Lab;

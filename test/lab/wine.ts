@@ -3,12 +3,12 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { debootstrap } from './base-system.js';
-import { makeOnce } from './cache.js';
-import { type Finished, run, tryRun } from './child-process.js';
-import { installMissing, labUnavailable } from './debian-packages.js';
-import { labRoot } from './places.js';
-import type { Report } from './report.js';
+import { debootstrap } from './base-system.ts';
+import { makeOnce } from './cache.ts';
+import { type Finished, run, tryRun } from './child-process.ts';
+import { installMissing, labUnavailable } from './debian-packages.ts';
+import { labRoot } from './places.ts';
+import type { Report } from './report.ts';
 
 const directory = join(labRoot, 'wine-node26');
 /** Many homes on Windows have a space. */

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, inject } from 'vitest';
-import { labUnavailable } from './debian-packages.js';
-import type { Lab } from './lab.js';
-import { repackUnavailable } from './repacked.js';
-import type {} from './shared-labs.js';
-import { type TakenLab, takeLab } from './take-lab.js';
+import { labUnavailable } from './debian-packages.ts';
+import type { Lab } from './lab.ts';
+import { repackUnavailable } from './repacked.ts';
+import type {} from './shared-labs.ts';
+import { type TakenLab, takeLab } from './take-lab.ts';
 
 const { prefixes } = inject('sharedLabs');
 /** The first usual suite of each group of tests. */

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe } from 'vitest';
-import { labUnavailable } from './debian-packages.js';
-import type { Lab } from './lab.js';
-import { repackUnavailable } from './repacked.js';
-import { reportToStderr } from './report.js';
-import { type Started, startLab, type Wanted } from './shared-labs.js';
+import { labUnavailable } from './debian-packages.ts';
+import type { Lab } from './lab.ts';
+import { repackUnavailable } from './repacked.ts';
+import { reportToStderr } from './report.ts';
+import { type Started, startLab, type Wanted } from './shared-labs.ts';
 
 /**
  * Describes tests that have their own lab. Starts the lab before the first test, or reuses one that was started by hand

@@ -6,12 +6,12 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.js';
-import { parseDataContents } from '../../src/operations/repair-node/node-data.js';
-import { script } from '../../src/ssh/script.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { installMissing, labUnavailable } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
+import { withBrokerPaths } from '../../src/machines/broker/broker-scripts.ts';
+import { parseDataContents } from '../../src/operations/repair-node/node-data.ts';
+import { script } from '../../src/ssh/script.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { installMissing, labUnavailable } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
 
 const node = 'rabbit@mq1';
 const data = `home/mnesia/${node}`;

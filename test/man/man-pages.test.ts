@@ -2,14 +2,14 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { exitCodes } from '../../src/cli/declaration/topics.js';
-import { skipWithout } from '../helpers/skipping.js';
-import { tryRun } from '../lab/child-process.js';
-import { installMissing, labPackages, labUnavailable } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { table } from '../surface/snapshot.js';
-import { root } from '../surface/source-imports.js';
-import { manPages } from './man-pages.js';
+import { exitCodes } from '../../src/cli/declaration/topics.ts';
+import { skipWithout } from '../helpers/skipping.ts';
+import { tryRun } from '../lab/child-process.ts';
+import { installMissing, labPackages, labUnavailable } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { table } from '../surface/snapshot.ts';
+import { root } from '../surface/source-imports.ts';
+import { manPages } from './man-pages.ts';
 
 const pages = await manPages(table);
 

@@ -1,10 +1,10 @@
-import { exitCodes, sections } from '../../src/cli/declaration/topics.js';
-import { globalFlags } from '../../src/cli/flags/global.js';
-import type { Flag } from '../../src/cli/flags/input.js';
-import { type HelpPage, helpPage, optionLine } from '../../src/cli/help/help.js';
-import type { CommandTable } from '../../src/cli/parsing/command-table.js';
-import { filesAndVariables } from './facts.js';
-import { bold, section, tagged, text } from './roff.js';
+import { exitCodes, sections } from '../../src/cli/declaration/topics.ts';
+import { globalFlags } from '../../src/cli/flags/global.ts';
+import type { Flag } from '../../src/cli/flags/input.ts';
+import { type HelpPage, helpPage, optionLine } from '../../src/cli/help/help.ts';
+import type { CommandTable } from '../../src/cli/parsing/command-table.ts';
+import { filesAndVariables } from './facts.ts';
+import { bold, section, tagged, text } from './roff.ts';
 
 /**
  * The roff text of each manual page by name: `rabbitctl.1`, and one page per command (`rabbitctl-list_queues.1`). The

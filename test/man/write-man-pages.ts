@@ -2,9 +2,9 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createCommandTable } from '../../src/cli/parsing/command-table.js';
-import { sourceConfig } from '../helpers/sources.js';
-import { manPages } from './man-pages.js';
+import { createCommandTable } from '../../src/cli/parsing/command-table.ts';
+import { sourceConfig } from '../helpers/sources.ts';
+import { manPages } from './man-pages.ts';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const pages = await manPages(createCommandTable(await sourceConfig()));

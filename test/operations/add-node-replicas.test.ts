@@ -1,21 +1,21 @@
 import { describe, expect, it, vi } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import { addNode } from '../../src/operations/add-node/procedure.js';
-import type { Plan } from '../../src/runs/records/plan.js';
-import { open, three } from './add-node-scene.js';
-import { crash } from './simulation/machine.js';
-import { endedOf, type Scene } from './simulation/scene.js';
-import type { SimulatedQueue } from './simulation/world.js';
-import type { AnyOptions } from './specs.js';
+import { Unavailable } from '../../src/errors.ts';
+import { addNode } from '../../src/operations/add-node/procedure.ts';
+import type { Plan } from '../../src/runs/records/plan.ts';
+import { open, three } from './add-node-scene.ts';
+import { crash } from './simulation/machine.ts';
+import { endedOf, type Scene } from './simulation/scene.ts';
+import type { SimulatedQueue } from './simulation/world.ts';
+import type { AnyOptions } from './specs.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 it('names the member that is down, not the running member that should get replicas', async () => {

@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from 'vitest';
-import { openScene, type Scene } from './simulation/scene.js';
-import { type SimulatedNode, serves } from './simulation/world.js';
-import type { AnyOptions } from './specs.js';
+import { openScene, type Scene } from './simulation/scene.ts';
+import { type SimulatedNode, serves } from './simulation/world.ts';
+import type { AnyOptions } from './specs.ts';
 
 /** Three members and a standalone fourth node. */
 export function open(more: Partial<AnyOptions> = {}, old = '4.0.5-1'): Scene {

@@ -1,12 +1,12 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Member } from '../../src/cluster/stored-runs/member.js';
-import { endedOf, openScene, patch } from './simulation/scene.js';
+import type { Member } from '../../src/cluster/stored-runs/member.ts';
+import { endedOf, openScene, patch } from './simulation/scene.ts';
 
 const seen = vi.hoisted(() => ({ isLastBroker: (_name: string): boolean => false }));
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   const unverified = { service: 'inactive', unverified: true, processes: 0, registered: false };
   const hidingLast = ({ service, ...member }: Member) => ({
     ...member,
@@ -18,9 +18,9 @@ vi.mock('../../src/runs/reach/open-members.js', async () => {
       (await cluster.openSimulatedOutsiders(...given)).map(hidingLast),
   };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 it('stops the last broker although nothing reports on it once its peers are down', async () => {

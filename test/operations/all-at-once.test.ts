@@ -1,20 +1,20 @@
 import { rmSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { recordedRuns } from '../../src/runs/records/journal.js';
-import { runsTier } from '../runner/tiers.js';
-import { finishKilledRun } from './simulation/killed-at-any-step.js';
-import { crash, powerOff, powerOn } from './simulation/machine.js';
-import { endedOf, openScene, patch, type Scene, series, statesOf } from './simulation/scene.js';
-import { serves, type WorldShape } from './simulation/world.js';
+import { recordedRuns } from '../../src/runs/records/journal.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { finishKilledRun } from './simulation/killed-at-any-step.ts';
+import { crash, powerOff, powerOn } from './simulation/machine.ts';
+import { endedOf, openScene, patch, type Scene, series, statesOf } from './simulation/scene.ts';
+import { serves, type WorldShape } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

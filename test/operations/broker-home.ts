@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Host } from '../../src/ssh/host.js';
-import { localHost } from '../../src/ssh/local.js';
+import type { Host } from '../../src/ssh/host.ts';
+import { localHost } from '../../src/ssh/local.ts';
 
 /** The user id used instead of rabbitmq, which not every machine has. */
 export const nobody = 65_534;

@@ -1,18 +1,18 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { runOwnTool } from './simulation/own-tools.js';
-import { openScene, type Scene } from './simulation/scene.js';
+import { runOwnTool } from './simulation/own-tools.ts';
+import { openScene, type Scene } from './simulation/scene.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('./simulation/own-tools.js', { spy: true });
-vi.mock('../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('./simulation/own-tools.ts', { spy: true });
+vi.mock('../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
-const simulated = await vi.importActual<typeof import('./simulation/own-tools.js')>('./simulation/own-tools.js');
+const simulated = await vi.importActual<typeof import('./simulation/own-tools.ts')>('./simulation/own-tools.ts');
 
 type Answer = ReturnType<typeof runOwnTool>;
 

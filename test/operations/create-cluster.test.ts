@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
-import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
-import { endedOf, openScene, type Scene } from './simulation/scene.js';
-import { serves } from './simulation/world.js';
-import type { AnyOptions } from './specs.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.ts';
+import { killedAtAnyStep } from './simulation/killed-at-any-step.ts';
+import { endedOf, openScene, type Scene } from './simulation/scene.ts';
+import { serves } from './simulation/world.ts';
+import type { AnyOptions } from './specs.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
 // Simulated time would run on while a real stream waits for the disk.
 vi.mock('node:fs', async (original) => {
   const fs = await original<typeof import('node:fs')>();
@@ -19,13 +19,13 @@ vi.mock('node:fs', async (original) => {
     },
   };
 });
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const all = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];

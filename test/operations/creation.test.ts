@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
-import { printJson } from '../../src/api/json.js';
-import { hashPassword } from '../../src/definitions/password-hash.js';
+import { printJson } from '../../src/api/json.ts';
+import { hashPassword } from '../../src/definitions/password-hash.ts';
 import {
   changesPassword,
   findMissingDefinitions,
   readDefinitions,
-} from '../../src/operations/create-cluster/users-and-definitions.js';
+} from '../../src/operations/create-cluster/users-and-definitions.ts';
 
 describe('definitions that a cluster lacks', () => {
   const queue = {

@@ -2,10 +2,10 @@ import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { defaultTimeouts } from '../../src/cluster/stored-runs/state-name.js';
-import { broker } from '../cli/broker.js';
-import { run } from '../cli/world.js';
-import { specs } from './specs.js';
+import { defaultTimeouts } from '../../src/cluster/stored-runs/state-name.ts';
+import { broker } from '../cli/broker.ts';
+import { run } from '../cli/world.ts';
+import { specs } from './specs.ts';
 
 async function type(line: string) {
   const { url } = await broker({

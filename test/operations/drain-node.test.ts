@@ -1,17 +1,17 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/cluster/stored-runs/run-options.js';
-import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import { crash } from './simulation/machine.js';
-import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
-import { versionOf } from './simulation/world.js';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.ts';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.ts';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import { crash } from './simulation/machine.ts';
+import { endedOf, openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.ts';
+import { versionOf } from './simulation/world.ts';
 
-vi.mock('../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { erlang } from '../../src/checks/preflight/erlang.js';
-import { flags } from '../../src/checks/preflight/features.js';
-import { toStored } from '../../src/checks/preflight/verdict.js';
-import { initialProgress } from '../../src/checks/survey/survey.js';
-import { createClusterSpec } from '../../src/operations/create-cluster/spec.js';
-import { rollingUpgradeChecks } from '../../src/operations/rolling-upgrade/checks.js';
-import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.js';
-import { allAtOnceChecks } from '../../src/operations/upgrade-all-at-once/checks.js';
-import { planText } from '../../src/runs/progress/plan-text.js';
-import { type Facts, member, survey, three, verdictLines } from '../checks/preflight/surveys.js';
-import { specs } from './specs.js';
+import { erlang } from '../../src/checks/preflight/erlang.ts';
+import { flags } from '../../src/checks/preflight/features.ts';
+import { toStored } from '../../src/checks/preflight/verdict.ts';
+import { initialProgress } from '../../src/checks/survey/survey.ts';
+import { createClusterSpec } from '../../src/operations/create-cluster/spec.ts';
+import { rollingUpgradeChecks } from '../../src/operations/rolling-upgrade/checks.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../src/operations/rolling-upgrade/options.ts';
+import { allAtOnceChecks } from '../../src/operations/upgrade-all-at-once/checks.ts';
+import { planText } from '../../src/runs/progress/plan-text.ts';
+import { type Facts, member, survey, three, verdictLines } from '../checks/preflight/surveys.ts';
+import { specs } from './specs.ts';
 
 const optionsOf = (more: Partial<UpgradeFlags> = {}) =>
   upgradeOptionsOf({ 'feature-flags': 'ask', erlang: '27', ...more });

@@ -1,25 +1,25 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { RunKind } from '../../src/cluster/stored-runs/run-kind.js';
-import { FileError } from '../../src/errors.js';
-import { Journal } from '../../src/runs/records/journal.js';
-import { killColdBackup, killRestore, killShardedDeclaration, killShardedDeletion } from '../hosts/kills.js';
-import { killEverywhere } from '../hosts/migration/kills.js';
-import { killVhostMove } from '../hosts/move-vhost/kills.js';
-import { killMoveAtEveryRequest } from './move-kills.js';
-import { openIncident, type SimulatedCause } from './simulation/incidents.js';
-import type { Fate } from './simulation/life.js';
-import type { Action } from './simulation/operator.js';
-import { openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.js';
-import { killWayAtAnyStep } from './upgrade-via/kills.js';
+import type { RunKind } from '../../src/cluster/stored-runs/run-kind.ts';
+import { FileError } from '../../src/errors.ts';
+import { Journal } from '../../src/runs/records/journal.ts';
+import { killColdBackup, killRestore, killShardedDeclaration, killShardedDeletion } from '../hosts/kills.ts';
+import { killEverywhere } from '../hosts/migration/kills.ts';
+import { killVhostMove } from '../hosts/move-vhost/kills.ts';
+import { killMoveAtEveryRequest } from './move-kills.ts';
+import { openIncident, type SimulatedCause } from './simulation/incidents.ts';
+import type { Fate } from './simulation/life.ts';
+import type { Action } from './simulation/operator.ts';
+import { openScene, type Scene, type SceneOptions, statesOf } from './simulation/scene.ts';
+import { killWayAtAnyStep } from './upgrade-via/kills.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;

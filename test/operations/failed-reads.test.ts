@@ -1,21 +1,21 @@
 // One read fails at each position of a plan or a run. Neither may then claim what it has not seen.
 import { expect, it, vi } from 'vitest';
-import { runsTier } from '../runner/tiers.js';
-import { open as openAddition } from './add-node-scene.js';
-import { open as openRemoval } from './remove-node-scene.js';
-import { open as openReplacement } from './replace-node-scene.js';
-import { openIncident } from './simulation/incidents.js';
-import { openScene, type Scene, type SceneOptions, series, statesOf } from './simulation/scene.js';
-import type { World } from './simulation/world.js';
+import { runsTier } from '../runner/tiers.ts';
+import { open as openAddition } from './add-node-scene.ts';
+import { open as openRemoval } from './remove-node-scene.ts';
+import { open as openReplacement } from './replace-node-scene.ts';
+import { openIncident } from './simulation/incidents.ts';
+import { openScene, type Scene, type SceneOptions, series, statesOf } from './simulation/scene.ts';
+import type { World } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
-  openOutsiders: (await import('./simulation/simulated-cluster.js')).openSimulatedOutsiders,
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.ts')).openSimulatedMembers,
+  openOutsiders: (await import('./simulation/simulated-cluster.ts')).openSimulatedOutsiders,
 }));
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const sceneOf = (options: SceneOptions) => () => openScene(options);

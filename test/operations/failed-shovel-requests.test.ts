@@ -1,11 +1,11 @@
 // The broker stores or deletes a shovel's parameter first, so a request that fails can have taken effect.
 
 import { expect, test, vi } from 'vitest';
-import { CheckFailed, NotFound, Unavailable } from '../../src/errors.js';
-import { moveMessages } from '../../src/operations/move-messages/procedure.js';
-import { moveMessages as moveQueues } from '../../src/runs/migration/move.js';
-import { lockedOut } from '../runs/migration/migration-scene.js';
-import { MoveScene } from './move-scene.js';
+import { CheckFailed, NotFound, Unavailable } from '../../src/errors.ts';
+import { moveMessages } from '../../src/operations/move-messages/procedure.ts';
+import { moveMessages as moveQueues } from '../../src/runs/migration/move.ts';
+import { lockedOut } from '../runs/migration/migration-scene.ts';
+import { MoveScene } from './move-scene.ts';
 
 const serverError = () => Object.assign(new Unavailable('HTTP 500'), { why: 'server' });
 

@@ -1,24 +1,24 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { lockParameter, planParameter } from '../../src/cluster/stored-runs/lock-record.js';
-import { NewerRecord, UnreadableRecord } from '../../src/cluster/stored-runs/stored-version.js';
-import { Locked } from '../../src/errors.js';
-import { recordedRuns } from '../../src/runs/records/journal.js';
-import { expectGone, fourth, mq1, mq2, mq3, mq4, open } from './remove-node-scene.js';
-import { broken, openIncident } from './simulation/incidents.js';
-import { crash, startBroker } from './simulation/machine.js';
-import { endedOf, openScene, type Scene } from './simulation/scene.js';
-import type { AnyOptions } from './specs.js';
+import { lockParameter, planParameter } from '../../src/cluster/stored-runs/lock-record.ts';
+import { NewerRecord, UnreadableRecord } from '../../src/cluster/stored-runs/stored-version.ts';
+import { Locked } from '../../src/errors.ts';
+import { recordedRuns } from '../../src/runs/records/journal.ts';
+import { expectGone, fourth, mq1, mq2, mq3, mq4, open } from './remove-node-scene.ts';
+import { broken, openIncident } from './simulation/incidents.ts';
+import { crash, startBroker } from './simulation/machine.ts';
+import { endedOf, openScene, type Scene } from './simulation/scene.ts';
+import type { AnyOptions } from './specs.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 function openRun(options: Partial<AnyOptions>): Scene {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { script } from '../../src/ssh/script.js';
+import { script } from '../../src/ssh/script.ts';
 
 it.for([
   [2, 1],

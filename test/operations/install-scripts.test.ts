@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { copyModeFunction, environmentFile, writeScript } from '../../src/runs/install/files.js';
-import { claimFile, disableScript, startBlock } from '../../src/runs/install/machine.js';
+import { copyModeFunction, environmentFile, writeScript } from '../../src/runs/install/files.ts';
+import { claimFile, disableScript, startBlock } from '../../src/runs/install/machine.ts';
 
 let cwd: string;
 beforeEach(() => {

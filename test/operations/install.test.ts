@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { messageOf } from '../../src/checks/finding.js';
-import { addNodeSpec } from '../../src/operations/add-node/spec.js';
-import { createClusterSpec } from '../../src/operations/create-cluster/spec.js';
-import { type Configured, planConfiguration } from '../../src/runs/install/configuration.js';
-import { environmentFile, type FileEntry } from '../../src/runs/install/files.js';
-import { loginFindings } from '../../src/runs/install/first-node.js';
-import { type InstallTarget, planHostNames } from '../../src/runs/install/machine.js';
-import { adaptText, referencesIn, withNodeName } from '../../src/runs/install/settings-text.js';
-import { between, listOf, seeded } from '../helpers/properties.js';
+import { messageOf } from '../../src/checks/finding.ts';
+import { addNodeSpec } from '../../src/operations/add-node/spec.ts';
+import { createClusterSpec } from '../../src/operations/create-cluster/spec.ts';
+import { type Configured, planConfiguration } from '../../src/runs/install/configuration.ts';
+import { environmentFile, type FileEntry } from '../../src/runs/install/files.ts';
+import { loginFindings } from '../../src/runs/install/first-node.ts';
+import { type InstallTarget, planHostNames } from '../../src/runs/install/machine.ts';
+import { adaptText, referencesIn, withNodeName } from '../../src/runs/install/settings-text.ts';
+import { between, listOf, seeded } from '../helpers/properties.ts';
 
 const machine = (number: number, more: Partial<InstallTarget> = {}): InstallTarget => ({
   ...{ node: `rabbit@mq${number}`, hostname: `mq${number}`, isSupported: true, data: undefined, claim: undefined },

@@ -1,14 +1,14 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { fillMirrors } from './simulation/queues.js';
-import { endedOf, openScene, type Scene } from './simulation/scene.js';
+import { fillMirrors } from './simulation/queues.ts';
+import { endedOf, openScene, type Scene } from './simulation/scene.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

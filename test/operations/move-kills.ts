@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { moveMessages } from '../../src/operations/move-messages/procedure.js';
-import { MoveScene } from './move-scene.js';
+import { moveMessages } from '../../src/operations/move-messages/procedure.ts';
+import { MoveScene } from './move-scene.ts';
 
 /** Kills a move at each of its requests in turn, and checks that the resumed run moves exactly its limit. */
 export async function killMoveAtEveryRequest(): Promise<void> {

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { TagNeeded } from '../../src/api/errors.js';
-import { thisOwner } from '../../src/cluster/stored-runs/lock-record.js';
-import { lockOfNewMove, lockOfOpenMove } from '../../src/operations/move-messages/lock.js';
-import { readProgress } from '../../src/operations/move-messages/move-run.js';
-import { type LockedRun, readBlockingLock } from '../../src/runs/lock/lock-kind.js';
-import { MoveScene } from './move-scene.js';
+import { TagNeeded } from '../../src/api/errors.ts';
+import { thisOwner } from '../../src/cluster/stored-runs/lock-record.ts';
+import { lockOfNewMove, lockOfOpenMove } from '../../src/operations/move-messages/lock.ts';
+import { readProgress } from '../../src/operations/move-messages/move-run.ts';
+import { type LockedRun, readBlockingLock } from '../../src/runs/lock/lock-kind.ts';
+import { MoveScene } from './move-scene.ts';
 
 const progressPath = 'global-parameters/rabbitctl_move';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { toStored } from '../../src/checks/preflight/verdict.js';
-import { Unavailable } from '../../src/errors.js';
-import { moveMessages } from '../../src/operations/move-messages/procedure.js';
-import { killMoveAtEveryRequest } from './move-kills.js';
-import { MoveScene } from './move-scene.js';
+import { toStored } from '../../src/checks/preflight/verdict.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { moveMessages } from '../../src/operations/move-messages/procedure.ts';
+import { killMoveAtEveryRequest } from './move-kills.ts';
+import { MoveScene } from './move-scene.ts';
 
 async function planned(change: (scene: MoveScene) => unknown = () => {}, limit?: number) {
   const scene = new MoveScene();

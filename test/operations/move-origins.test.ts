@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Message } from '../../src/amqp/message.js';
-import { type OriginFacts, originOf, routerOf } from '../../src/operations/move-messages/origins.js';
-import type { QueueFacts } from '../../src/queues/rules/queue-facts.js';
-import { temporaryName } from '../../src/runs/migration/plan/record.js';
-import { seeded } from '../helpers/properties.js';
+import type { Message } from '../../src/amqp/message.ts';
+import { type OriginFacts, originOf, routerOf } from '../../src/operations/move-messages/origins.ts';
+import type { QueueFacts } from '../../src/queues/rules/queue-facts.ts';
+import { temporaryName } from '../../src/runs/migration/plan/record.ts';
+import { seeded } from '../helpers/properties.ts';
 
 const queue = (name: string, next?: string, messageTtl = Number.POSITIVE_INFINITY): [string, QueueFacts] => [
   name,

@@ -1,12 +1,12 @@
-import type { RequestOptions } from '../../src/api/management-api.js';
-import type { Queue } from '../../src/api/queues.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import type { RunNodes } from '../../src/cluster/stored-runs/member.js';
-import { NotFound } from '../../src/errors.js';
-import { parseMoveInput } from '../../src/operations/move-messages/options.js';
-import { moveMessages } from '../../src/operations/move-messages/procedure.js';
-import type { Engine } from '../../src/runs/engine/engine.js';
-import type { Plan } from '../../src/runs/records/plan.js';
+import type { RequestOptions } from '../../src/api/management-api.ts';
+import type { Queue } from '../../src/api/queues.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import type { RunNodes } from '../../src/cluster/stored-runs/member.ts';
+import { NotFound } from '../../src/errors.ts';
+import { parseMoveInput } from '../../src/operations/move-messages/options.ts';
+import { moveMessages } from '../../src/operations/move-messages/procedure.ts';
+import type { Engine } from '../../src/runs/engine/engine.ts';
+import type { Plan } from '../../src/runs/records/plan.ts';
 
 type FakeQueue = { -readonly [Key in keyof Queue]: Queue[Key] } & { messages: number };
 

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { UnreadableRecord } from '../../src/cluster/stored-runs/stored-version.js';
-import { parseVhostMoves } from '../../src/cluster/stored-runs/vhost-moves.js';
-import { compareDefinitions } from '../../src/operations/move-vhost/compare.js';
-import { definitionVerdicts } from '../../src/operations/move-vhost/definition-checks.js';
-import type { Definitions } from '../../src/operations/move-vhost/definitions.js';
-import { seeded } from '../helpers/properties.js';
+import { UnreadableRecord } from '../../src/cluster/stored-runs/stored-version.ts';
+import { parseVhostMoves } from '../../src/cluster/stored-runs/vhost-moves.ts';
+import { compareDefinitions } from '../../src/operations/move-vhost/compare.ts';
+import { definitionVerdicts } from '../../src/operations/move-vhost/definition-checks.ts';
+import type { Definitions } from '../../src/operations/move-vhost/definitions.ts';
+import { seeded } from '../helpers/properties.ts';
 
 const queue = (name: string, more: object = {}) => ({
   name,

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { runCreateCluster } from '../../src/operations/create-cluster/entry.js';
-import { drainNodeSpec } from '../../src/operations/drain-node/spec.js';
-import { type NodeOperationInput, nodeOperation } from '../../src/runs/runner/dispatch.js';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { runCreateCluster } from '../../src/operations/create-cluster/entry.ts';
+import { drainNodeSpec } from '../../src/operations/drain-node/spec.ts';
+import { type NodeOperationInput, nodeOperation } from '../../src/runs/runner/dispatch.ts';
 
 it.each(['drain-node', 'create-cluster'] as const)('%s reads only the permitted parts of its context', (kind) => {
   const context = {

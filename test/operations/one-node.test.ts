@@ -1,15 +1,15 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Locked } from '../../src/errors.js';
-import { endedOf, openScene, type Scene, series } from './simulation/scene.js';
-import { versionOf } from './simulation/world.js';
+import { Locked } from '../../src/errors.ts';
+import { endedOf, openScene, type Scene, series } from './simulation/scene.ts';
+import { versionOf } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let scene: Scene;

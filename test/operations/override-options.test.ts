@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { commandOf } from '../../src/cluster/stored-runs/run-kind.js';
-import { specs } from './specs.js';
+import { commandOf } from '../../src/cluster/stored-runs/run-kind.ts';
+import { specs } from './specs.ts';
 
 test.each(Object.values(specs))('the command of $kind has an option for each override', async ({ kind, overrides }) => {
   const file = `../../src/commands/${kind === 'migrate-queues' ? `${kind}/run` : commandOf[kind]}.ts`;

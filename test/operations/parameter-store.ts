@@ -1,8 +1,8 @@
-import type { ManagementApi } from '../../src/api/management-api.js';
-import { asRecord } from '../../src/api/shapes.js';
-import type { Clock } from '../../src/async/clock.js';
-import type { Member } from '../../src/cluster/stored-runs/member.js';
-import { type CliError, NotFound } from '../../src/errors.js';
+import type { ManagementApi } from '../../src/api/management-api.ts';
+import { asRecord } from '../../src/api/shapes.ts';
+import type { Clock } from '../../src/async/clock.ts';
+import type { Member } from '../../src/cluster/stored-runs/member.ts';
+import { type CliError, NotFound } from '../../src/errors.ts';
 
 /** Members that share one set of global parameters, as those of a cluster do. */
 export function membersWith(store: Map<string, unknown>, names: readonly string[], hooks: StoreHooks = {}): Member[] {

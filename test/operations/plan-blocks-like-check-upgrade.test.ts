@@ -1,21 +1,21 @@
 // Wherever check-upgrade blocks, every kind of plan blocks too.
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { ManagementApi } from '../../src/api/management-api.js';
-import type { Override } from '../../src/cluster/stored-runs/run-options.js';
-import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.js';
-import { itemsByRequest } from '../helpers/items-by-request.js';
-import { answerOf } from './simulation/answers.js';
-import { powerOff } from './simulation/machine.js';
-import { openScene, type Scene } from './simulation/scene.js';
-import type { World } from './simulation/world.js';
-import { prepareWay } from './upgrade-via/way-scene.js';
+import type { ManagementApi } from '../../src/api/management-api.ts';
+import type { Override } from '../../src/cluster/stored-runs/run-options.ts';
+import { checkUpgrade } from '../../src/operations/check-upgrade/check-upgrade.ts';
+import { itemsByRequest } from '../helpers/items-by-request.ts';
+import { answerOf } from './simulation/answers.ts';
+import { powerOff } from './simulation/machine.ts';
+import { openScene, type Scene } from './simulation/scene.ts';
+import type { World } from './simulation/world.ts';
+import { prepareWay } from './upgrade-via/way-scene.ts';
 
 /** Changes to the simulated answers, by path. */
 type Changes = Readonly<Record<string, (body: never) => unknown>>;
 const given = vi.hoisted(() => ({ changes: {} as Changes }));
 
-vi.mock('./simulation/answers.js', async (original) => {
-  const real = await original<typeof import('./simulation/answers.js')>();
+vi.mock('./simulation/answers.ts', async (original) => {
+  const real = await original<typeof import('./simulation/answers.ts')>();
   const changed: typeof real.answerOf = (world, node, method, path, body) => {
     const answer = real.answerOf(world, node, method, path === 'channels' ? 'bindings' : path, body);
     const change = given.changes[path.replace(/\/%2F$/, '')];
@@ -23,14 +23,14 @@ vi.mock('./simulation/answers.js', async (original) => {
   };
   return { ...real, answerOf: changed };
 });
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/machines/packages/package-systems.js', async (original) => ({
+vi.mock('../../src/machines/packages/package-systems.ts', async (original) => ({
   ...(await original<object>()),
-  availableVersions: (await import('./upgrade-via/way-scene.js')).offeredVersions,
+  availableVersions: (await import('./upgrade-via/way-scene.ts')).offeredVersions,
 }));
 
 const plus = (row: object) => (rows: readonly object[]) => [...rows, { vhost: '/', ...row }];

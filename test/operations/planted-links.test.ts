@@ -3,15 +3,15 @@ import { createHash } from 'node:crypto';
 import { chownSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Member } from '../../src/cluster/stored-runs/member.js';
-import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.js';
-import { restoreFiles } from '../../src/runs/backup-files/configuration.js';
-import { appendScript } from '../../src/runs/backup-files/node-data-scripts.js';
-import type { NodeContext } from '../../src/runs/engine/node-turn.js';
-import { copyCookie } from '../../src/runs/membership/join-steps.js';
-import { createDataCopy } from '../../src/runs/steps/data-copy.js';
-import { describeUnless, noRoot } from '../helpers/skipping.js';
-import { BrokerHome, nobody } from './broker-home.js';
+import type { Member } from '../../src/cluster/stored-runs/member.ts';
+import { writeStopRecord } from '../../src/operations/stop-cluster/stop-record.ts';
+import { restoreFiles } from '../../src/runs/backup-files/configuration.ts';
+import { appendScript } from '../../src/runs/backup-files/node-data-scripts.ts';
+import type { NodeContext } from '../../src/runs/engine/node-turn.ts';
+import { copyCookie } from '../../src/runs/membership/join-steps.ts';
+import { createDataCopy } from '../../src/runs/steps/data-copy.ts';
+import { describeUnless, noRoot } from '../helpers/skipping.ts';
+import { BrokerHome, nobody } from './broker-home.ts';
 
 /**
  * A user who can write to the broker's directories must gain nothing from root's actions there. These tests need root.

@@ -1,23 +1,23 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
-import { ConfigError, NotPermitted } from '../../src/errors.js';
-import { nothingChanged } from '../../src/runs/runner/changed-options.js';
-import { answers, sets } from './no-guess/table.js';
-import { expectGone, fourth, mq1, mq3, mq4, open } from './remove-node-scene.js';
-import { expectRefused } from './simulation/expect-refused.js';
-import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
-import { powerOff } from './simulation/machine.js';
-import { endedOf, type Scene, statesOf } from './simulation/scene.js';
-import { serves } from './simulation/world.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.ts';
+import { ConfigError, NotPermitted } from '../../src/errors.ts';
+import { nothingChanged } from '../../src/runs/runner/changed-options.ts';
+import { answers, sets } from './no-guess/table.ts';
+import { expectGone, fourth, mq1, mq3, mq4, open } from './remove-node-scene.ts';
+import { expectRefused } from './simulation/expect-refused.ts';
+import { killedAtAnyStep } from './simulation/killed-at-any-step.ts';
+import { powerOff } from './simulation/machine.ts';
+import { endedOf, type Scene, statesOf } from './simulation/scene.ts';
+import { serves } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const verdicts = (scene: Scene, check: string) =>

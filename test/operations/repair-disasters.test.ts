@@ -1,21 +1,21 @@
 import { dirname } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import { runsTier } from '../runner/tiers.js';
-import { openDamagedLog, openDeadReplica, openLostMajority, others } from './simulation/disasters.js';
-import { broken } from './simulation/incidents.js';
-import { finishKilledRun } from './simulation/killed-at-any-step.js';
-import { crash } from './simulation/machine.js';
-import { endedOf, type Scene } from './simulation/scene.js';
+import { Unavailable } from '../../src/errors.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { openDamagedLog, openDeadReplica, openLostMajority, others } from './simulation/disasters.ts';
+import { broken } from './simulation/incidents.ts';
+import { finishKilledRun } from './simulation/killed-at-any-step.ts';
+import { crash } from './simulation/machine.ts';
+import { endedOf, type Scene } from './simulation/scene.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 function opened(scene: Scene): Scene {

@@ -1,19 +1,19 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { runsTier } from '../runner/tiers.js';
-import { broken, openIncident, type SimulatedCause } from './simulation/incidents.js';
-import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
-import { startBroker } from './simulation/machine.js';
-import { endedOf, type Scene, statesOf } from './simulation/scene.js';
-import { serves } from './simulation/world.js';
+import { runsTier } from '../runner/tiers.ts';
+import { broken, openIncident, type SimulatedCause } from './simulation/incidents.ts';
+import { killedAtAnyStep } from './simulation/killed-at-any-step.ts';
+import { startBroker } from './simulation/machine.ts';
+import { endedOf, type Scene, statesOf } from './simulation/scene.ts';
+import { serves } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 function open(cause: SimulatedCause, khepri = false): Scene {

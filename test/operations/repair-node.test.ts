@@ -4,11 +4,11 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { messageOf } from '../../src/checks/finding.js';
-import type { QueueCopies } from '../../src/checks/survey/queue-copies.js';
-import { parseDataContents, queuesNotAmong, queuesOnlyInData } from '../../src/operations/repair-node/node-data.js';
-import { rejoinObstacles, replicasToRestore } from '../../src/operations/repair-node/plan.js';
-import { script } from '../../src/ssh/script.js';
+import { messageOf } from '../../src/checks/finding.ts';
+import type { QueueCopies } from '../../src/checks/survey/queue-copies.ts';
+import { parseDataContents, queuesNotAmong, queuesOnlyInData } from '../../src/operations/repair-node/node-data.ts';
+import { rejoinObstacles, replicasToRestore } from '../../src/operations/repair-node/plan.ts';
+import { script } from '../../src/ssh/script.ts';
 
 const queue = (name: string, type: string, nodes: string) => ({
   name,

@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from 'vitest';
-import type { RunOptions } from '../../src/cluster/stored-runs/run-options.js';
-import { openScene, type Scene } from './simulation/scene.js';
-import { serves } from './simulation/world.js';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.ts';
+import { openScene, type Scene } from './simulation/scene.ts';
+import { serves } from './simulation/world.ts';
 
 export const [mq1, mq2, mq3, mq4] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'] as const;
 

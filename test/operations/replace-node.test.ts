@@ -1,21 +1,21 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
-import { ConfigError } from '../../src/errors.js';
-import { expectReplaced, mq1, mq2, mq3, mq4, open } from './replace-node-scene.js';
-import { expectRefused } from './simulation/expect-refused.js';
-import { killedAtAnyStep } from './simulation/killed-at-any-step.js';
-import { powerOff } from './simulation/machine.js';
-import { endedOf, type Scene, statesOf } from './simulation/scene.js';
-import { serves } from './simulation/world.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.ts';
+import { ConfigError } from '../../src/errors.ts';
+import { expectReplaced, mq1, mq2, mq3, mq4, open } from './replace-node-scene.ts';
+import { expectRefused } from './simulation/expect-refused.ts';
+import { killedAtAnyStep } from './simulation/killed-at-any-step.ts';
+import { powerOff } from './simulation/machine.ts';
+import { endedOf, type Scene, statesOf } from './simulation/scene.ts';
+import { serves } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 it.each(['4.0.5-1', '3.10.8-1', '3.8.9-1'])('grows, waits, and only then shrinks (%s)', async (old) => {

@@ -1,14 +1,14 @@
 import { expect, it, vi } from 'vitest';
-import { inPlaceSteps } from '../../src/operations/repair-node/steps.js';
-import type { NodeContext } from '../../src/runs/engine/node-turn.js';
-import { resetNode } from '../../src/runs/membership/join-steps.js';
+import { inPlaceSteps } from '../../src/operations/repair-node/steps.ts';
+import type { NodeContext } from '../../src/runs/engine/node-turn.ts';
+import { resetNode } from '../../src/runs/membership/join-steps.ts';
 
-vi.mock('../../src/runs/membership/join-steps.js', async (original) => ({
-  ...(await original<typeof import('../../src/runs/membership/join-steps.js')>()),
+vi.mock('../../src/runs/membership/join-steps.ts', async (original) => ({
+  ...(await original<typeof import('../../src/runs/membership/join-steps.ts')>()),
   resetNode: vi.fn(),
 }));
-vi.mock('../../src/ssh/sudo.js', async (original) => ({
-  ...(await original<typeof import('../../src/ssh/sudo.js')>()),
+vi.mock('../../src/ssh/sudo.ts', async (original) => ({
+  ...(await original<typeof import('../../src/ssh/sudo.ts')>()),
   runAsRoot: async ({ files }: { files: string }) => ({ code: 0, stdout: files, stderr: '' }),
 }));
 

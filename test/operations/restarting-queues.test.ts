@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import type { RequestOptions } from '../../src/api/management-api.js';
-import type { Queue } from '../../src/api/queues.js';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { deleteShards, readReferences } from '../../src/operations/sharded-queue/topology.js';
-import type { Engine } from '../../src/runs/engine/engine.js';
-import { migrationParameter, parameterValue, temporaryName } from '../../src/runs/migration/plan/record.js';
-import { takeMigrationSurvey } from '../../src/runs/migration/plan/survey.js';
-import { migrationStatus } from '../../src/runs/migration/status.js';
-import { fakeApi } from '../commands/fakes.js';
-import { clusterOf, lockedOut } from '../runs/migration/migration-scene.js';
+import type { RequestOptions } from '../../src/api/management-api.ts';
+import type { Queue } from '../../src/api/queues.ts';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { deleteShards, readReferences } from '../../src/operations/sharded-queue/topology.ts';
+import type { Engine } from '../../src/runs/engine/engine.ts';
+import { migrationParameter, parameterValue, temporaryName } from '../../src/runs/migration/plan/record.ts';
+import { takeMigrationSurvey } from '../../src/runs/migration/plan/survey.ts';
+import { migrationStatus } from '../../src/runs/migration/status.ts';
+import { fakeApi } from '../commands/fakes.ts';
+import { clusterOf, lockedOut } from '../runs/migration/migration-scene.ts';
 
 /** The list with counts omits a queue while it restarts. */
 const restarting =

@@ -1,19 +1,19 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { answerOf } from './simulation/answers.js';
-import { runOwnTool } from './simulation/own-tools.js';
-import { openScene } from './simulation/scene.js';
-import type { AnyOptions } from './specs.js';
+import { answerOf } from './simulation/answers.ts';
+import { runOwnTool } from './simulation/own-tools.ts';
+import { openScene } from './simulation/scene.ts';
+import type { AnyOptions } from './specs.ts';
 
-vi.mock('./simulation/answers.js', { spy: true });
-vi.mock('./simulation/own-tools.js', { spy: true });
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('./simulation/answers.ts', { spy: true });
+vi.mock('./simulation/own-tools.ts', { spy: true });
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const [first, second, third, fourth] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4'];

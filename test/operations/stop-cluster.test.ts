@@ -1,20 +1,20 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../src/cluster/stored-runs/lock-record.js';
-import type { RunOptions } from '../../src/cluster/stored-runs/run-options.js';
-import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
-import { ConfigError, NotPermitted } from '../../src/errors.js';
-import { powerOff } from './simulation/machine.js';
-import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/scene.js';
-import { serves } from './simulation/world.js';
+import { lockParameter } from '../../src/cluster/stored-runs/lock-record.ts';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.ts';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.ts';
+import { ConfigError, NotPermitted } from '../../src/errors.ts';
+import { powerOff } from './simulation/machine.ts';
+import { endedOf, openScene, type Scene, type SceneOptions } from './simulation/scene.ts';
+import { serves } from './simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('./simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('./simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { commandBroker, commandPackages } from '../../src/machines/packages/command.js';
-import { rollingStatus } from '../../src/runs/rolling/procedure.js';
+import { commandBroker, commandPackages } from '../../src/machines/packages/command.ts';
+import { rollingStatus } from '../../src/runs/rolling/procedure.ts';
 
 it('status does not run the version command of a plan that is not from the local journal', async () => {
   const ran: unknown[] = [];

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Interrupted } from '../../src/errors.js';
-import { noteIfBusy } from '../../src/runs/trial/busy-machine.js';
-import { checkConfig } from '../../src/runs/trial/run-trial.js';
-import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.js';
-import { localHost } from '../../src/ssh/local.js';
+import { Interrupted } from '../../src/errors.ts';
+import { noteIfBusy } from '../../src/runs/trial/busy-machine.ts';
+import { checkConfig } from '../../src/runs/trial/run-trial.ts';
+import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.ts';
+import { localHost } from '../../src/ssh/local.ts';
 
 const [busy, idle] = ['2\n14.5 9.0 4.0 9/300 77\n', '2\n1.20 1.0 1.0 1/300 77\n'];
 

@@ -1,23 +1,23 @@
 import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import { messageOf } from '../../src/checks/finding.js';
-import { toStored } from '../../src/checks/preflight/verdict.js';
-import { Unavailable } from '../../src/errors.js';
-import { nextStep } from '../../src/operations/rolling-upgrade/choose-target.js';
-import { definitionSteps, parseReport } from '../../src/runs/trial/agent.js';
+import { messageOf } from '../../src/checks/finding.ts';
+import { toStored } from '../../src/checks/preflight/verdict.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { nextStep } from '../../src/operations/rolling-upgrade/choose-target.ts';
+import { definitionSteps, parseReport } from '../../src/runs/trial/agent.ts';
 import {
   parseAssignments,
   parseEnvironmentFile,
   parseSections,
   printSections,
-} from '../../src/runs/trial/broker-setup.js';
-import { judgeTrial, type TrialRecord } from '../../src/runs/trial/judge.js';
-import { runTrial } from '../../src/runs/trial/run-trial.js';
-import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.js';
-import { seeded, textOf } from '../helpers/properties.js';
+} from '../../src/runs/trial/broker-setup.ts';
+import { judgeTrial, type TrialRecord } from '../../src/runs/trial/judge.ts';
+import { runTrial } from '../../src/runs/trial/run-trial.ts';
+import { trialVerdicts } from '../../src/runs/trial/upgrade-trial.ts';
+import { seeded, textOf } from '../helpers/properties.ts';
 
 // The tables know no untested series at present.
-vi.mock('../../src/versions/upgrade-path.js', async (original) => ({
+vi.mock('../../src/versions/upgrade-path.ts', async (original) => ({
   ...(await original<object>()),
   isUntestedHop: (from: string, to: string) => from.startsWith('4.3.') && to.startsWith('4.4.'),
 }));

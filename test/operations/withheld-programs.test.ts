@@ -1,28 +1,28 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { runOptionsOf } from '../../src/runs/options/operation-flags.js';
-import { withoutPackages } from '../../src/runs/records/plan.js';
-import { type Programs, withholdPrograms, withPrograms } from '../../src/runs/records/withheld-programs.js';
-import { changedOptionsOf } from '../../src/runs/runner/changed-options.js';
-import { endedOf, openScene, type Scene } from './simulation/scene.js';
-import { prepareWay, versionsIn, wayFrom } from './upgrade-via/way-scene.js';
+import { runOptionsOf } from '../../src/runs/options/operation-flags.ts';
+import { withoutPackages } from '../../src/runs/records/plan.ts';
+import { type Programs, withholdPrograms, withPrograms } from '../../src/runs/records/withheld-programs.ts';
+import { changedOptionsOf } from '../../src/runs/runner/changed-options.ts';
+import { endedOf, openScene, type Scene } from './simulation/scene.ts';
+import { prepareWay, versionsIn, wayFrom } from './upgrade-via/way-scene.ts';
 
-vi.mock('node:fs/promises', () => import('./simulation/files-at-once.js'));
-vi.mock('../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('./simulation/files-at-once.ts'));
+vi.mock('../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../src/machines/packages/package-systems.js', async (original) => ({
+vi.mock('../../src/machines/packages/package-systems.ts', async (original) => ({
   ...(await original<object>()),
-  availableVersions: (await import('./upgrade-via/way-scene.js')).offeredVersions,
+  availableVersions: (await import('./upgrade-via/way-scene.ts')).offeredVersions,
 }));
-vi.mock('../../src/runs/migration/procedure.js', async () => ({
-  migrateQueues: (await import('./upgrade-via/way-scene.js')).simulatedMigration,
+vi.mock('../../src/runs/migration/procedure.ts', async () => ({
+  migrateQueues: (await import('./upgrade-via/way-scene.ts')).simulatedMigration,
 }));
-vi.mock('../../src/runs/migration/run-plan.js', async () => ({
-  planRun: (await import('./upgrade-via/way-scene.js')).simulatedMigration.plan,
+vi.mock('../../src/runs/migration/run-plan.ts', async () => ({
+  planRun: (await import('./upgrade-via/way-scene.ts')).simulatedMigration.plan,
 }));
 
 const hookAfter = { argv: ['notify', 'Very5ecret'], where: 'node' } as const;

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { csvTable, reportRows } from '../../src/output/csv.js';
+import { csvTable, reportRows } from '../../src/output/csv.ts';
 
 it('quotes text, keeps numbers, and has the columns of every row', () => {
   expect(

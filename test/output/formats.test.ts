@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { parseJson } from '../../src/api/json.js';
-import { printErlang } from '../../src/format/erlang/print.js';
-import { AmqpTable } from '../../src/format/erlang/term.js';
-import { visibleLines } from '../../src/format/visible.js';
-import { type Data, type DataObject, toData } from '../../src/output/shapes/terms.js';
-import { parseOutput, pidNamer } from '../../src/output/tool-output.js';
-import { type OutputFormat, openWriter } from '../../src/output/writers.js';
-import { seeded } from '../helpers/properties.js';
+import { parseJson } from '../../src/api/json.ts';
+import { printErlang } from '../../src/format/erlang/print.ts';
+import { AmqpTable } from '../../src/format/erlang/term.ts';
+import { visibleLines } from '../../src/format/visible.ts';
+import { type Data, type DataObject, toData } from '../../src/output/shapes/terms.ts';
+import { parseOutput, pidNamer } from '../../src/output/tool-output.ts';
+import { type OutputFormat, openWriter } from '../../src/output/writers.ts';
+import { seeded } from '../helpers/properties.ts';
 
 const words = [
   '',

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { LazyList } from '../../src/definitions/lazy-list.js';
-import { longReportJson } from '../../src/output/print-output.js';
-import { convert, integer, object, objects, table, text } from '../../src/output/shapes/shape.js';
-import { openWriter } from '../../src/output/writers.js';
+import { LazyList } from '../../src/definitions/lazy-list.ts';
+import { longReportJson } from '../../src/output/print-output.ts';
+import { convert, integer, object, objects, table, text } from '../../src/output/shapes/shape.ts';
+import { openWriter } from '../../src/output/writers.ts';
 
 const shape = object({ none: text, rows: objects({ name: text, values: table }), total: integer });
 const row = (index: number) => ({ name: `\u009b${index}`, values: { at: [index] }, unknown: 1 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { answerOf } from '../../src/output/catalogue.js';
-import { convert } from '../../src/output/shapes/shape.js';
-import { definitionOf } from '../surface/snapshot.js';
+import { answerOf } from '../../src/output/catalogue.ts';
+import { convert } from '../../src/output/shapes/shape.ts';
+import { definitionOf } from '../surface/snapshot.ts';
 
 test.each([
   ['\uB100[35mmarked for maintenance\uB100[0m', 'marked for maintenance'],

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { Interrupted, Unavailable } from '../../src/errors.js';
-import { type PassThroughResult, type Result, value } from '../../src/format/result.js';
-import { answerOf } from '../../src/output/catalogue.js';
-import { formatOutput } from '../../src/output/print-output.js';
-import type { OutputFormat } from '../../src/output/writers.js';
-import { broker } from '../cli/broker.js';
-import { nodeTool } from '../cli/own-tool.js';
-import { run, table } from '../cli/world.js';
-import { pausedRun, wholeRun } from '../runs/progress/recorded-run.js';
-import { definitionOf } from '../surface/snapshot.js';
-import { parseValid } from './schemas.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { Interrupted, Unavailable } from '../../src/errors.ts';
+import { type PassThroughResult, type Result, value } from '../../src/format/result.ts';
+import { answerOf } from '../../src/output/catalogue.ts';
+import { formatOutput } from '../../src/output/print-output.ts';
+import type { OutputFormat } from '../../src/output/writers.ts';
+import { broker } from '../cli/broker.ts';
+import { nodeTool } from '../cli/own-tool.ts';
+import { run, table } from '../cli/world.ts';
+import { pausedRun, wholeRun } from '../runs/progress/recorded-run.ts';
+import { definitionOf } from '../surface/snapshot.ts';
+import { parseValid } from './schemas.ts';
 
 async function printed(command: string, format: OutputFormat, result: Result) {
   const output = { stdout: '', stderr: '' };

@@ -1,11 +1,11 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import { expect } from 'vitest';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { answerOf, outputSchema, type SchemaPart } from '../../src/output/catalogue.js';
-import { formatOutput } from '../../src/output/print-output.js';
-import { table } from '../cli/world.js';
-import { definitionOf } from '../surface/snapshot.js';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { answerOf, outputSchema, type SchemaPart } from '../../src/output/catalogue.ts';
+import { formatOutput } from '../../src/output/print-output.ts';
+import { table } from '../cli/world.ts';
+import { definitionOf } from '../surface/snapshot.ts';
 
 export const ajv = new Ajv({ strict: true, allErrors: true });
 const compiled = new Map<string, ValidateFunction>();

@@ -1,4 +1,4 @@
-import { ctl, get, type HttpStep, type Step } from './row.js';
+import { ctl, get, type HttpStep, type Step } from './row.ts';
 
 /** Before 3.8.10 HTTP reports alarms from statistics, which are up to five seconds late. */
 const alarmIsReported = (alarm: 'mem_alarm' | 'disk_free_alarm', raised: boolean): HttpStep => ({

@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { Lab } from '../lab/lab.js';
+import type { Lab } from '../lab/lab.ts';
 
 export interface Answer {
   readonly stdout: string;

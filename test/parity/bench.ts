@@ -1,15 +1,15 @@
 import { setTimeout } from 'node:timers/promises';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Operator } from '../hosts/operator.js';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import type { Answer } from './answers.js';
-import { checkOutcome, checkThroughLink } from './check-outcome.js';
-import { comparable, withoutEscapes } from './compare.js';
-import { canRunHere, runAsTool, runOurs, runOursHere, runThroughLink } from './ours.js';
-import type { HttpStep, Row, Step } from './row.js';
-import { ToolCrashed, ToolServer } from './tool-server.js';
-import { ToolSession } from './tool-session.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Operator } from '../hosts/operator.ts';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import type { Answer } from './answers.ts';
+import { checkOutcome, checkThroughLink } from './check-outcome.ts';
+import { comparable, withoutEscapes } from './compare.ts';
+import { canRunHere, runAsTool, runOurs, runOursHere, runThroughLink } from './ours.ts';
+import type { HttpStep, Row, Step } from './row.ts';
+import { ToolCrashed, ToolServer } from './tool-server.ts';
+import { ToolSession } from './tool-session.ts';
 
 /** The output and effects of one side. */
 export interface Side {

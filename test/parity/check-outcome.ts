@@ -1,11 +1,11 @@
 import { expect } from 'vitest';
-import { compareVersions, isInRange } from '../../src/versions/capabilities.js';
-import type { Outcome } from './bench.js';
-import { comparable, withoutEscapes } from './compare.js';
-import { type Difference, differences } from './differences.js';
-import { differsByJoinedLists } from './joined-lists.js';
-import { commandOf, type RecordedRow, recordedVersions } from './recorded.js';
-import type { Row } from './row.js';
+import { compareVersions, isInRange } from '../../src/versions/capabilities.ts';
+import type { Outcome } from './bench.ts';
+import { comparable, withoutEscapes } from './compare.ts';
+import { type Difference, differences } from './differences.ts';
+import { differsByJoinedLists } from './joined-lists.ts';
+import { commandOf, type RecordedRow, recordedVersions } from './recorded.ts';
+import type { Row } from './row.ts';
 
 export interface Shown {
   readonly outcome: RecordedRow['outcome'];

@@ -1,24 +1,24 @@
 import { rm } from 'node:fs/promises';
-import { describeRows } from './describe-rows.js';
-import { blankFirstHost } from './fixtures.js';
-import { closingRows } from './rows/closing.js';
-import { conventionRows } from './rows/conventions.js';
-import { featureFlagRows } from './rows/feature-flags.js';
-import { healthCheckChangeRows, healthCheckRows } from './rows/health-checks.js';
-import { limitRows } from './rows/limits.js';
-import { authAttemptRows, nodeListRows } from './rows/node-lists.js';
-import { nodeChangeRows, nodeRows } from './rows/nodes.js';
-import { operatorPolicyRows } from './rows/operator-policies.js';
-import { parameterRows } from './rows/parameters.js';
-import { passwordRows } from './rows/passwords.js';
-import { permissionRows } from './rows/permissions.js';
-import { pluginOffRows } from './rows/plugins.js';
-import { policyRows } from './rows/policies.js';
-import { queueChangeRows } from './rows/queue-changes.js';
-import { replicaInputRows, replicaRows } from './rows/replicas.js';
-import { userRows } from './rows/users.js';
-import { vhostMetadataRows } from './rows/vhost-metadata.js';
-import { vhostRows } from './rows/vhosts.js';
+import { describeRows } from './describe-rows.ts';
+import { blankFirstHost } from './fixtures.ts';
+import { closingRows } from './rows/closing.ts';
+import { conventionRows } from './rows/conventions.ts';
+import { featureFlagRows } from './rows/feature-flags.ts';
+import { healthCheckChangeRows, healthCheckRows } from './rows/health-checks.ts';
+import { limitRows } from './rows/limits.ts';
+import { authAttemptRows, nodeListRows } from './rows/node-lists.ts';
+import { nodeChangeRows, nodeRows } from './rows/nodes.ts';
+import { operatorPolicyRows } from './rows/operator-policies.ts';
+import { parameterRows } from './rows/parameters.ts';
+import { passwordRows } from './rows/passwords.ts';
+import { permissionRows } from './rows/permissions.ts';
+import { pluginOffRows } from './rows/plugins.ts';
+import { policyRows } from './rows/policies.ts';
+import { queueChangeRows } from './rows/queue-changes.ts';
+import { replicaInputRows, replicaRows } from './rows/replicas.ts';
+import { userRows } from './rows/users.ts';
+import { vhostMetadataRows } from './rows/vhost-metadata.ts';
+import { vhostRows } from './rows/vhosts.ts';
 
 describeRows(
   'commands',

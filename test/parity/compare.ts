@@ -1,7 +1,7 @@
-import { parseErlang } from '../../src/format/erlang/parse.js';
-import { printErlang } from '../../src/format/erlang/print.js';
-import type { Answer } from './answers.js';
-import type { Mask } from './masks.js';
+import { parseErlang } from '../../src/format/erlang/parse.ts';
+import { printErlang } from '../../src/format/erlang/print.ts';
+import type { Answer } from './answers.ts';
+import type { Mask } from './masks.ts';
 
 /** How to read the stdout of a row. */
 export interface Reading {

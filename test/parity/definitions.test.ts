@@ -1,7 +1,7 @@
-import { describeRows } from './describe-rows.js';
-import { blankFirstHost } from './fixtures.js';
-import { putImportFiles } from './import-files.js';
-import { definitionRows } from './rows/definitions.js';
+import { describeRows } from './describe-rows.ts';
+import { blankFirstHost } from './fixtures.ts';
+import { putImportFiles } from './import-files.ts';
+import { definitionRows } from './rows/definitions.ts';
 
 describeRows(
   'definitions',

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { compareVersions, seriesOf } from '../../src/versions/capabilities.js';
-import { Operator } from '../hosts/operator.js';
-import { outputOf } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import { reportToStderr } from '../lab/report.js';
-import { runsTier } from '../runner/tiers.js';
-import { Bench, type Outcome } from './bench.js';
-import { checkOutcome, checkThroughLink, type Shown } from './check-outcome.js';
+import { compareVersions, seriesOf } from '../../src/versions/capabilities.ts';
+import { Operator } from '../hosts/operator.ts';
+import { outputOf } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { Bench, type Outcome } from './bench.ts';
+import { checkOutcome, checkThroughLink, type Shown } from './check-outcome.ts';
 import {
   answersAlike,
   keysOf,
@@ -18,11 +18,11 @@ import {
   recordedSide,
   recordedVersions,
   recordings,
-} from './recorded.js';
-import type { Row } from './row.js';
-import { nameOf } from './row-name.js';
-import { rowsOfTier } from './rows-of-tier.js';
-import { type OpenLab, paritySuites, type Suite } from './suites.js';
+} from './recorded.ts';
+import type { Row } from './row.ts';
+import { nameOf } from './row-name.ts';
+import { rowsOfTier } from './rows-of-tier.ts';
+import { type OpenLab, paritySuites, type Suite } from './suites.ts';
 
 declare module 'vitest' {
   export interface TaskMeta {

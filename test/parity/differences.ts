@@ -1,7 +1,7 @@
-import type { FeatureRange } from '../../src/versions/capabilities.js';
-import { importPlace } from './import-files.js';
-import { differsByJoinedCells, differsByJoinedLists } from './joined-lists.js';
-import { foreignFormatterRows } from './rows/shapes.js';
+import type { FeatureRange } from '../../src/versions/capabilities.ts';
+import { importPlace } from './import-files.ts';
+import { differsByJoinedCells, differsByJoinedLists } from './joined-lists.ts';
+import { foreignFormatterRows } from './rows/shapes.ts';
 
 /** Rows that differ on purpose, because the node tool is wrong or unsafe there. */
 export interface Difference {

@@ -1,4 +1,4 @@
-import { compareVersions } from '../../src/versions/capabilities.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
 
 /** Names that have caused bugs. */
 export const awkward = {

@@ -1,8 +1,8 @@
-import type { Lab } from '../lab/lab.js';
-import { reportToStderr } from '../lab/report.js';
-import { until } from '../lab/until.js';
-import { awkward, definitionsFor } from './fixture-definitions.js';
-import { startLiveFixtures } from './live-fixtures.js';
+import type { Lab } from '../lab/lab.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
+import { awkward, definitionsFor } from './fixture-definitions.ts';
+import { startLiveFixtures } from './live-fixtures.ts';
 
 /** Fills the first host with awkward names. Returns a function that closes the connections and removes the fixtures. */
 export async function fixtures(lab: Lab): Promise<() => Promise<void>> {

@@ -1,8 +1,8 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** The same path on the host (for the node tool) and here (for rabbitctl). Suites run concurrently. */
 export const importPlace = '/tmp/rabbitctl-parity-import-HOST1';

@@ -1,12 +1,12 @@
-import { describeRows } from './describe-rows.js';
-import { fixtures } from './fixtures.js';
-import { connectionRows } from './rows/connections.js';
-import { consumerRows } from './rows/consumers.js';
-import { listRows } from './rows/lists.js';
-import { queueRows } from './rows/queues.js';
-import { replicaStatusRows } from './rows/replicas.js';
-import { shapeRows } from './rows/shapes.js';
-import { topologyRows } from './rows/topology.js';
+import { describeRows } from './describe-rows.ts';
+import { fixtures } from './fixtures.ts';
+import { connectionRows } from './rows/connections.ts';
+import { consumerRows } from './rows/consumers.ts';
+import { listRows } from './rows/lists.ts';
+import { queueRows } from './rows/queues.ts';
+import { replicaStatusRows } from './rows/replicas.ts';
+import { shapeRows } from './rows/shapes.ts';
+import { topologyRows } from './rows/topology.ts';
 
 describeRows(
   'lists',

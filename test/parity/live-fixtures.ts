@@ -1,7 +1,7 @@
 import { type Channel, type ChannelModel, connect } from 'amqplib';
-import type { Lab } from '../lab/lab.js';
-import { awkward } from './fixture-definitions.js';
-import { hasStreams } from './plugin-clients.js';
+import type { Lab } from '../lab/lab.ts';
+import { awkward } from './fixture-definitions.ts';
+import { hasStreams } from './plugin-clients.ts';
 
 export interface LiveFixtures {
   /** Messages ready, messages unacknowledged and consumers of the queues that are not empty. */

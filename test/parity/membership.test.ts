@@ -1,7 +1,7 @@
-import { describeRows } from './describe-rows.js';
-import { memberOfQueueRows } from './rows/members-of-queues.js';
-import { membershipRows, unreachableRows } from './rows/membership.js';
-import { thrownAwayRows } from './rows/thrown-away.js';
+import { describeRows } from './describe-rows.ts';
+import { memberOfQueueRows } from './rows/members-of-queues.ts';
+import { membershipRows, unreachableRows } from './rows/membership.ts';
+import { thrownAwayRows } from './rows/thrown-away.ts';
 
 // The rows change cluster membership, so the three hosts are reset before and after.
 describeRows(

@@ -1,12 +1,12 @@
-import { describeRows } from './describe-rows.js';
-import { awaitNodeStatistics } from './fixtures.js';
-import { interceptorRows } from './rows/interceptors.js';
-import { mirroringPolicyRows } from './rows/mirroring-policies.js';
-import { nodeFactChangeRows, nodeFactRows } from './rows/node-facts.js';
-import { nodeToolChangeRows, nodeToolRows } from './rows/node-tools.js';
-import { soleConnectionRows } from './rows/sole-connections.js';
-import { withoutNodeRows } from './rows/without-node.js';
-import { wrongWordRows } from './rows/wrong-words.js';
+import { describeRows } from './describe-rows.ts';
+import { awaitNodeStatistics } from './fixtures.ts';
+import { interceptorRows } from './rows/interceptors.ts';
+import { mirroringPolicyRows } from './rows/mirroring-policies.ts';
+import { nodeFactChangeRows, nodeFactRows } from './rows/node-facts.ts';
+import { nodeToolChangeRows, nodeToolRows } from './rows/node-tools.ts';
+import { soleConnectionRows } from './rows/sole-connections.ts';
+import { withoutNodeRows } from './rows/without-node.ts';
+import { wrongWordRows } from './rows/wrong-words.ts';
 
 // Node information, and commands that only the node tools can run.
 describeRows(

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import type { Config } from '@oclif/core';
-import type { main as Main } from '../../src/cli/main.js';
-import { program, programArgv } from '../helpers/program.js';
-import { localEnvironment, type Operator } from '../hosts/operator.js';
-import { tryRun } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import type { Answer } from './answers.js';
+import type { main as Main } from '../../src/cli/main.ts';
+import { program, programArgv } from '../helpers/program.ts';
+import { localEnvironment, type Operator } from '../hosts/operator.ts';
+import { tryRun } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Answer } from './answers.ts';
 
 /** A standalone executable cannot run inside this process. */
 export const canRunHere = program.endsWith('.js');

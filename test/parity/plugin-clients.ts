@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
 
 export interface PluginClients {
   end(): void;

@@ -1,15 +1,15 @@
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Lab } from '../lab/lab.js';
-import { isRepacked } from '../lab/repacked.js';
-import { describeRows } from './describe-rows.js';
-import { changePlugins, onFirstHost } from './plugins-of-host.js';
-import { federationRows } from './rows/federation.js';
-import { fewPluginRows } from './rows/few-plugins.js';
-import { shardingInterceptorRows } from './rows/interceptors.js';
-import { pluginManagementRows } from './rows/plugin-management.js';
-import { shovelRows } from './rows/shovels.js';
-import { signingKeyRows } from './rows/signing-keys.js';
-import { superStreamRows } from './rows/super-streams.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Lab } from '../lab/lab.ts';
+import { isRepacked } from '../lab/repacked.ts';
+import { describeRows } from './describe-rows.ts';
+import { changePlugins, onFirstHost } from './plugins-of-host.ts';
+import { federationRows } from './rows/federation.ts';
+import { fewPluginRows } from './rows/few-plugins.ts';
+import { shardingInterceptorRows } from './rows/interceptors.ts';
+import { pluginManagementRows } from './rows/plugin-management.ts';
+import { shovelRows } from './rows/shovels.ts';
+import { signingKeyRows } from './rows/signing-keys.ts';
+import { superStreamRows } from './rows/super-streams.ts';
 
 const pluginsOf = ({ version }: Lab): readonly string[] => [
   // The 3.10.8 tools know only the commands of explicitly enabled plugins.

@@ -1,5 +1,5 @@
-import type { Lab } from '../lab/lab.js';
-import { reportToStderr } from '../lab/report.js';
+import type { Lab } from '../lab/lab.ts';
+import { reportToStderr } from '../lab/report.ts';
 
 /**
  * Changes the plugins of the first host. The 3.10.8 broker fails halfway if a module is reloaded while its plugin stops

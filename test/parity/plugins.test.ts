@@ -1,11 +1,11 @@
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { describeRows } from './describe-rows.js';
-import { blankFirstHost } from './fixtures.js';
-import { hasGroups, hasStreams, startPluginClients } from './plugin-clients.js';
-import { changePlugins, onFirstHost } from './plugins-of-host.js';
-import { pluginRows } from './rows/plugins.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { describeRows } from './describe-rows.ts';
+import { blankFirstHost } from './fixtures.ts';
+import { hasGroups, hasStreams, startPluginClients } from './plugin-clients.ts';
+import { changePlugins, onFirstHost } from './plugins-of-host.ts';
+import { pluginRows } from './rows/plugins.ts';
 
 /** AMQP 1.0 is a plugin up to 3.x; streams came with 3.9. */
 const pluginsOf = ({ version }: Lab): readonly string[] =>

@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { compareVersions } from '../../src/versions/capabilities.js';
-import type { Lab } from '../lab/lab.js';
-import type { Outcome, Side } from './bench.js';
-import type { Shown } from './check-outcome.js';
-import { formatterOf } from './compare.js';
-import type { Row } from './row.js';
-import { nameOf } from './row-name.js';
+import { compareVersions } from '../../src/versions/capabilities.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Outcome, Side } from './bench.ts';
+import type { Shown } from './check-outcome.ts';
+import { formatterOf } from './compare.ts';
+import type { Row } from './row.ts';
+import { nameOf } from './row-name.ts';
 
 /** The last recorded result of a row on one suite. Failed rows are not recorded. */
 export interface RecordedRow {

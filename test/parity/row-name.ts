@@ -1,4 +1,4 @@
-import type { Row } from './row.js';
+import type { Row } from './row.ts';
 
 /** The name of a row in reports; its command line by default. */
 export const nameOf = (row: Row): string =>

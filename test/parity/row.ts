@@ -1,4 +1,4 @@
-import type { Mask } from './masks.js';
+import type { Mask } from './masks.ts';
 
 export type ToolName =
   | 'rabbitmq-plugins'

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { currentTier } from '../runner/tiers.js';
-import { formatterOf } from './compare.js';
-import { commandOf } from './recorded.js';
-import type { Row } from './row.js';
+import { currentTier } from '../runner/tiers.ts';
+import { formatterOf } from './compare.ts';
+import { commandOf } from './recorded.ts';
+import type { Row } from './row.ts';
 
 export interface RowFacts {
   readonly suite: string;

@@ -1,13 +1,13 @@
-import { labUnavailable } from '../lab/debian-packages.js';
-import { findLab, type Lab } from '../lab/lab.js';
-import { chosenSuites, prefixOf } from '../lab/needed-labs.js';
-import { givenSuites, isRepacked, repackUnavailable } from '../lab/repacked.js';
-import { reportToStderr } from '../lab/report.js';
-import { startLab } from '../lab/shared-labs.js';
-import { takeLab } from '../lab/take-lab.js';
-import { lacksHosts, sharedLabs } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { recorded } from './recorded.js';
+import { labUnavailable } from '../lab/debian-packages.ts';
+import { findLab, type Lab } from '../lab/lab.ts';
+import { chosenSuites, prefixOf } from '../lab/needed-labs.ts';
+import { givenSuites, isRepacked, repackUnavailable } from '../lab/repacked.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { startLab } from '../lab/shared-labs.ts';
+import { takeLab } from '../lab/take-lab.ts';
+import { lacksHosts, sharedLabs } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { recorded } from './recorded.ts';
 
 export interface Suite {
   readonly name: string;

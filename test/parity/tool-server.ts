@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { calmTool } from '../lab/erlang-options.js';
-import type { Lab } from '../lab/lab.js';
-import { type Answer, Answers } from './answers.js';
-import { asBroker, exportPluginsDir, quote } from './as-broker.js';
-import type { ToolName } from './row.js';
+import { calmTool } from '../lab/erlang-options.ts';
+import type { Lab } from '../lab/lab.ts';
+import { type Answer, Answers } from './answers.ts';
+import { asBroker, exportPluginsDir, quote } from './as-broker.ts';
+import type { ToolName } from './row.ts';
 
 /** Runs a host's node tools repeatedly through their entry point in one Erlang VM (tool-server.erl). */
 export class ToolServer {

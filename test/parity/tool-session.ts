@@ -1,7 +1,7 @@
-import { calmTool } from '../lab/erlang-options.js';
-import type { Lab } from '../lab/lab.js';
-import { type Answer, Answers } from './answers.js';
-import { asBroker, exportPluginsDir, quote } from './as-broker.js';
+import { calmTool } from '../lab/erlang-options.ts';
+import type { Lab } from '../lab/lab.ts';
+import { type Answer, Answers } from './answers.ts';
+import { asBroker, exportPluginsDir, quote } from './as-broker.ts';
 
 /** An SSH session that runs a host's node tools one after another, as an operator would. */
 export class ToolSession {

@@ -1,18 +1,18 @@
 // npm run pictures: upgrades three real hosts from 3.13.7 to 4.2.5 under traffic, and saves what the terminals show.
 // With the argument describe-queue, it makes only that picture.
 import { writeFileSync } from 'node:fs';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { Operator } from '../hosts/operator.js';
-import { type Lab, upLab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { publishAll } from '../traffic/messages-kept.js';
-import { startTraffic } from '../traffic/traffic.js';
-import { startQueueScene } from './queue-scene.js';
-import { Screen } from './screen.js';
-import { svgOf } from './svg.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { Operator } from '../hosts/operator.ts';
+import { type Lab, upLab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { publishAll } from '../traffic/messages-kept.ts';
+import { startTraffic } from '../traffic/traffic.ts';
+import { startQueueScene } from './queue-scene.ts';
+import { Screen } from './screen.ts';
+import { svgOf } from './svg.ts';
 
 const lab = await upLab({ suite: '3.13', hosts: 3, prefix: 'mq' });
 const operator = new Operator(lab, { hosts: lab.hosts });

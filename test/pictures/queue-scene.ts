@@ -1,7 +1,7 @@
 import { connect } from 'amqplib';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** Gives the queue `orders` in `shop` policies, a dead letter queue and two workers. Returns a function that removes all. */
 export async function startQueueScene(lab: Lab, host: LabHost): Promise<() => Promise<void>> {

@@ -1,8 +1,8 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import xterm from '@xterm/headless';
-import type { Operator } from '../hosts/operator.js';
-import { until } from '../lab/until.js';
+import type { Operator } from '../hosts/operator.ts';
+import { until } from '../lab/until.ts';
 
 /** Runs rabbitctl in a terminal emulator of the size that `Operator.onTerminal` gives it. */
 export class Screen {

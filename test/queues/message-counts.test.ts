@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { countMessages } from '../../src/queues/message-counts.js';
-import { withLiveMirrors, withLiveReplicas } from '../../src/queues/queue-replicas.js';
-import { api } from '../checks/preflight/surveys.js';
+import { countMessages } from '../../src/queues/message-counts.ts';
+import { withLiveMirrors, withLiveReplicas } from '../../src/queues/queue-replicas.ts';
+import { api } from '../checks/preflight/surveys.ts';
 
 const queue = (type: string, more = {}) => ({ vhost: '/', name: type, type, state: 'running', messages: 0, ...more });
 const toolSaying = (stdout: string, code = 0) => ({

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { NotOverHttp } from '../../src/errors.js';
-import { policiesThatMatch, supportsPolicyKeys } from '../../src/queues/policies.js';
+import { NotOverHttp } from '../../src/errors.ts';
+import { policiesThatMatch, supportsPolicyKeys } from '../../src/queues/policies.ts';
 
 const policy = (name: string, given: object = {}) => ({
   ...{ name, pattern: '^m', definition: { 'max-length': 5 }, priority: 0, 'apply-to': 'all' },

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { patternMatches } from '../../src/queues/policies.js';
+import { patternMatches } from '../../src/queues/policies.ts';
 
 it.each([
   ['', 'anything', true],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { ManagementApi } from '../../src/api/management-api.js';
-import { allEmpty, proveEmpty, type QueueCount } from '../../src/queues/prove-empty.js';
-import { amqpShowsAll, countOverAmqp } from '../../src/queues/rules/quick-counts.js';
+import type { ManagementApi } from '../../src/api/management-api.ts';
+import { allEmpty, proveEmpty, type QueueCount } from '../../src/queues/prove-empty.ts';
+import { amqpShowsAll, countOverAmqp } from '../../src/queues/rules/quick-counts.ts';
 
 const quorum = { name: 'q', type: 'quorum', state: 'running', messages: 0 };
 const lagging = { ...quorum, isLagging: true };

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Policy } from '../../src/api/policies.js';
-import type { Queue } from '../../src/api/queues.js';
-import { convertVhost, policyMismatches } from '../../src/queues/quorum/convert.js';
-import { currentPolicy, exactPatterns, noLimit, withDefaults } from '../../src/queues/quorum/policies.js';
-import { convertSettings } from '../../src/queues/quorum/settings.js';
-import { between, seeded } from '../helpers/properties.js';
+import type { Policy } from '../../src/api/policies.ts';
+import type { Queue } from '../../src/api/queues.ts';
+import { convertVhost, policyMismatches } from '../../src/queues/quorum/convert.ts';
+import { currentPolicy, exactPatterns, noLimit, withDefaults } from '../../src/queues/quorum/policies.ts';
+import { convertSettings } from '../../src/queues/quorum/settings.ts';
+import { between, seeded } from '../helpers/properties.ts';
 
 const convert = (version: string, queues: Queue[], policies: Policy[] = [], drop: string[] = []) =>
   convertVhost({ queues, policies, operatorPolicies: [] }, { version, drop });

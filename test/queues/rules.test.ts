@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { entranceOf, entrancePattern, federatedEntrances, refusedRetries } from '../../src/queues/rules/entrance.js';
-import { lengthLimitsOf } from '../../src/queues/rules/room.js';
+import { entranceOf, entrancePattern, federatedEntrances, refusedRetries } from '../../src/queues/rules/entrance.ts';
+import { lengthLimitsOf } from '../../src/queues/rules/room.ts';
 
 it.each([
   ['classic', 'drop-head', 'reject-publish', 'drop-head'],

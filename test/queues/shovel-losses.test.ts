@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Cluster } from '../../src/cluster/cluster.js';
-import { NotPermitted } from '../../src/errors.js';
-import { type ShovelOptions, shovelLosses } from '../../src/queues/rules/shovel-losses.js';
-import { type Answers, fakeApi } from '../commands/fakes.js';
+import type { Cluster } from '../../src/cluster/cluster.ts';
+import { NotPermitted } from '../../src/errors.ts';
+import { type ShovelOptions, shovelLosses } from '../../src/queues/rules/shovel-losses.ts';
+import { type Answers, fakeApi } from '../commands/fakes.ts';
 
 const queue = (name: string, messages: number, args = {}, type = 'classic') => ({
   name,

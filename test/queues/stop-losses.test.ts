@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
-import { systemClock } from '../../src/async/clock.js';
-import { NotPermitted } from '../../src/errors.js';
-import { stopSideEffects } from '../../src/losses/stop-side-effects.js';
-import { findBacklogs, type Stop } from '../../src/queues/stop-losses.js';
-import { type Answers, administrator, fakeApi } from '../commands/fakes.js';
-import { type Exposure, exposedLine } from './exposed-line.js';
+import { systemClock } from '../../src/async/clock.ts';
+import { NotPermitted } from '../../src/errors.ts';
+import { stopSideEffects } from '../../src/losses/stop-side-effects.ts';
+import { findBacklogs, type Stop } from '../../src/queues/stop-losses.ts';
+import { type Answers, administrator, fakeApi } from '../commands/fakes.ts';
+import { type Exposure, exposedLine } from './exposed-line.ts';
 
 const sleep = vi.spyOn(systemClock, 'sleep').mockResolvedValue();
 

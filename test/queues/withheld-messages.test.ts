@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { judgePolicyWrites } from '../../src/definitions/policy-losses.js';
-import { WithheldWatch, withheldFindings } from '../../src/operations/move-vhost/withheld.js';
-import { findWithheld } from '../../src/queues/withheld-messages.js';
-import { withheldBlockers } from '../../src/runs/vhosts/withheld-findings.js';
-import { fakeApi, type Seen } from '../commands/fakes.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { judgePolicyWrites } from '../../src/definitions/policy-losses.ts';
+import { WithheldWatch, withheldFindings } from '../../src/operations/move-vhost/withheld.ts';
+import { findWithheld } from '../../src/queues/withheld-messages.ts';
+import { withheldBlockers } from '../../src/runs/vhosts/withheld-findings.ts';
+import { fakeApi, type Seen } from '../commands/fakes.ts';
 
 const queue = (messages: number, more: Queue = {}): Queue => ({
   name: 'q',

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { run, tryRun } from '../lab/child-process.js';
-import { root } from '../surface/source-imports.js';
+import { run, tryRun } from '../lab/child-process.ts';
+import { root } from '../surface/source-imports.ts';
 
 // npm and tar are fakes, because a real registry does not serve a wrong package on demand.
 const npm = '#!/bin/sh\nfor last in "$@"; do :; done\ncp "$FAKE_PACKAGE" "$last/"\n';

@@ -4,11 +4,11 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { serve } from '../api/servers.js';
-import { broker } from '../cli/broker.js';
-import { builtTool } from '../cli/built-tool.js';
-import { ended, runTool, start } from '../cli/run-tool.js';
-import { recordedRun } from '../surface/recorded-run.js';
+import { serve } from '../api/servers.ts';
+import { broker } from '../cli/broker.ts';
+import { builtTool } from '../cli/built-tool.ts';
+import { ended, runTool, start } from '../cli/run-tool.ts';
+import { recordedRun } from '../surface/recorded-run.ts';
 
 describe.skipIf(process.env.RABBITCTL_BIN)('the chunks of the npm package', () => {
   let built = '';

@@ -14,9 +14,9 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { broker } from '../cli/broker.js';
-import { builtTool } from '../cli/built-tool.js';
-import { recordedRun } from '../surface/recorded-run.js';
+import { broker } from '../cli/broker.ts';
+import { builtTool } from '../cli/built-tool.ts';
+import { recordedRun } from '../surface/recorded-run.ts';
 
 const { cacheDirectory } = createRequire(import.meta.url)('../../bin/compile-cache.js');
 

@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { broker } from '../cli/broker.js';
-import { ended, start } from '../cli/run-tool.js';
-import { run } from '../lab/child-process.js';
-import { runsTier } from '../runner/tiers.js';
-import { cloneOf, committedSources, pack } from '../standalone/built-releases.js';
+import { broker } from '../cli/broker.ts';
+import { ended, start } from '../cli/run-tool.ts';
+import { run } from '../lab/child-process.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { cloneOf, committedSources, pack } from '../standalone/built-releases.ts';
 
 // npm builds whenever it packs, so these tests work on a copy: other tests run the dist/ of this checkout meanwhile.
 

@@ -1,6 +1,6 @@
-import { askForHosts } from '../lab/consent.js';
-import { labPackages, labUnavailable } from '../lab/debian-packages.js';
-import { runsTier } from './tiers.js';
+import { askForHosts } from '../lab/consent.ts';
+import { labPackages, labUnavailable } from '../lab/debian-packages.ts';
+import { runsTier } from './tiers.ts';
 
 /** Asks for all that the tier `quick` installs. Throws if a higher tier was asked for, and would lose its hosts. */
 export async function askForTestHosts(needsHosts = runsTier('ci')): Promise<void> {

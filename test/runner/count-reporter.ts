@@ -1,6 +1,6 @@
 import type { Reporter, TestCase, TestModule, TestRunEndReason } from 'vitest/node';
-import { labUnavailable } from '../lab/debian-packages.js';
-import { budgets, currentTier, runsTier } from './tiers.js';
+import { labUnavailable } from '../lab/debian-packages.ts';
+import { budgets, currentTier, runsTier } from './tiers.ts';
 
 /**
  * Prints the final summary: failures, the slowest files, the number of parity rows, and last the line

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { fitInotifyLimit } from '../lab/inotify-limit.js';
+import { fitInotifyLimit } from '../lab/inotify-limit.ts';
 
 function machineWith(limit: number) {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-inotify-'));

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import type { TestSpecification } from 'vitest/node';
 import { BaseSequencer } from 'vitest/node';
-import { runsTier } from './tiers.js';
+import { runsTier } from './tiers.ts';
 
 /**
  * Runs the projects in order. Tests without hosts come first to report failures early. Upgrades come last because they

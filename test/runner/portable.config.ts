@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { timeLimits } from '../helpers/time-limits.js';
-import { slowUnitFiles } from './tiers.js';
+import { timeLimits } from '../helpers/time-limits.ts';
+import { slowUnitFiles } from './tiers.ts';
 
 /** These folders test hosts, the scripts for nodes, the release or the repository. */
 const linuxFolders = /^(bench|demo|hosts|lab|machines|man|parity|release|ssh|standalone|surface|upgrade-hosts)\//;
@@ -25,7 +25,7 @@ const aboutWindows = ['system/platform.test.ts', 'system/windows-words.test.ts']
 function needsPosix(file: string, seen = new Set<string>()): boolean {
   if (!file.startsWith('test/') || seen.has(file) || !existsSync(file)) return false;
   const text = readFileSync(file, 'utf8');
-  const imports = [...text.matchAll(/^import (?!type)[^;]*'(\.[^']+)\.js';/gm)];
+  const imports = [...text.matchAll(/^import (?!type)[^;]*'(\.[^']+)\.ts';/gm)];
   seen.add(file);
   return usesPosix.test(text) || imports.some(([, path]) => needsPosix(posix.join(file, '..', `${path}.ts`), seen));
 }

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { tierOf } from './tiers.js';
+import { tierOf } from './tiers.ts';
 
 /** The test files that do more in the tier `all` than in CI, sorted. Paths begin with `test/`. */
 export function allSweeps(): readonly string[] {

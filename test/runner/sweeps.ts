@@ -4,9 +4,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { askForTestHosts } from './ask-for-hosts.js';
-import { allSweeps, selectSweeps } from './sweep-files.js';
-import { currentCommit, noteFailedRun, passedFiles } from './test-journal.js';
+import { askForTestHosts } from './ask-for-hosts.ts';
+import { allSweeps, selectSweeps } from './sweep-files.ts';
+import { currentCommit, noteFailedRun, passedFiles } from './test-journal.ts';
 
 /** Two cores carry two labs. */
 const filesAtOnce = Number(process.env.RABBITCTL_SWEEPS_AT_ONCE ?? 2);

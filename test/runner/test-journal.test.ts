@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { passedFiles } from './test-journal.js';
+import { passedFiles } from './test-journal.ts';
 
 const files = {
   'good.test.js': "test('one', () => {}); test('two', () => {});",

@@ -54,7 +54,11 @@ export class JournalReporter implements Reporter {
   private selectsTests = false;
   private isCancelled = false;
 
-  constructor(private readonly journal: string) {}
+  private readonly journal: string;
+
+  constructor(journal: string) {
+    this.journal = journal;
+  }
 
   onInit(vitest: Vitest): void {
     this.selectsTests = vitest.config.testNamePattern !== undefined || Boolean(process.env.RABBITCTL_PARITY_ROWS);

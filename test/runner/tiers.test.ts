@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
-import { neededLabs } from '../lab/needed-labs.js';
-import { allSweeps, selectSweeps } from './sweep-files.js';
-import { currentTier, quickFiles, slowUnitFiles, sweepFiles, tierOf } from './tiers.js';
+import { neededLabs } from '../lab/needed-labs.ts';
+import { allSweeps, selectSweeps } from './sweep-files.ts';
+import { currentTier, quickFiles, slowUnitFiles, sweepFiles, tierOf } from './tiers.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 

@@ -1,13 +1,13 @@
 // From 4.3.9 and 4.4.2, each change of a permission disconnects the applications that share rabbitctl's login.
 
 import { expect, it } from 'vitest';
-import type { Permission } from '../../src/api/permissions.js';
-import { disconnectedByPermissions } from '../../src/operations/move-vhost/client-checks.js';
-import type { Judged } from '../../src/operations/move-vhost/definition-checks.js';
-import { borrowPermissions, returnPermissions } from '../../src/runs/vhosts/permissions.js';
-import type { AccessRecord, VhostRun } from '../../src/runs/vhosts/vhost-run.js';
-import { pathWarnings } from '../../src/versions/upgrade-path.js';
-import { fakeApi, requests, type Seen } from '../commands/fakes.js';
+import type { Permission } from '../../src/api/permissions.ts';
+import { disconnectedByPermissions } from '../../src/operations/move-vhost/client-checks.ts';
+import type { Judged } from '../../src/operations/move-vhost/definition-checks.ts';
+import { borrowPermissions, returnPermissions } from '../../src/runs/vhosts/permissions.ts';
+import type { AccessRecord, VhostRun } from '../../src/runs/vhosts/vhost-run.ts';
+import { pathWarnings } from '../../src/versions/upgrade-path.ts';
+import { fakeApi, requests, type Seen } from '../commands/fakes.ts';
 
 const rowOf = (pattern: string) => ({ user: 'ops', vhost: 'shop', configure: pattern, write: pattern, read: pattern });
 

@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import { Interrupted } from '../../src/errors.js';
-import { listAgentKeys } from '../../src/ssh/agent-keys.js';
-import type { SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
+import { Interrupted } from '../../src/errors.ts';
+import { listAgentKeys } from '../../src/ssh/agent-keys.ts';
+import type { SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'an agent', () => {
   let scratch: Scratch;

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach } from 'vitest';
-import type { Host, Output } from '../../src/ssh/host.js';
+import type { Host, Output } from '../../src/ssh/host.ts';
 
 /** A fresh machine for each test. It has only a shell and the programs that the test installs. */
 export function bareMachine() {

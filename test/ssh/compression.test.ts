@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { me, noSshd, Scratch } from './sshd.js';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { me, noSshd, Scratch } from './sshd.ts';
 
 describeUnless(noSshd, 'compression at a real sshd', () => {
   let scratch: Scratch;

@@ -1,9 +1,9 @@
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { outlastsTest } from '../helpers/time-limits.js';
-import { cut, OwnServers, relay } from './own-servers.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { outlastsTest } from '../helpers/time-limits.ts';
+import { cut, OwnServers, relay } from './own-servers.ts';
 
 describeUnless(lacks('ssh-keygen'), 'a connection lost after the exit code', () => {
   let servers: OwnServers;

@@ -3,8 +3,8 @@ import dns from 'node:dns';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, expect, it, vi } from 'vitest';
-import { openTcp } from '../../src/ssh/route.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
+import { openTcp } from '../../src/ssh/route.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
 
 /**
  * Listens with a backlog of one and accepts only on request. A client that finds the backlog full retries after a

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { skipWithout } from '../helpers/skipping.js';
-import { begin } from './begin.js';
+import { NotPermitted, TimedOut, Unavailable } from '../../src/errors.ts';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { skipWithout } from '../helpers/skipping.ts';
+import { begin } from './begin.ts';
 
 const { privateKey } = generateKeyPairSync('rsa', {
   modulusLength: 2048,

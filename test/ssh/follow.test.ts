@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import { keptStderrBytes, maxStdoutBytes, StderrCollector, StdoutCollector } from '../../src/ssh/follow.js';
+import { Unavailable } from '../../src/errors.ts';
+import { keptStderrBytes, maxStdoutBytes, StderrCollector, StdoutCollector } from '../../src/ssh/follow.ts';
 
 it('collects output unchanged', () => {
   const output = new StdoutCollector('x');

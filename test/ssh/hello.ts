@@ -1,6 +1,6 @@
-import type { SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { me, type Scratch, type Sshd } from './sshd.js';
+import type { SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { me, type Scratch, type Sshd } from './sshd.ts';
 
 let count = 0;
 

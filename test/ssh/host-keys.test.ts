@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { NotPermitted } from '../../src/errors.js';
-import type { SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { sayHello } from './hello.js';
-import { me, noSshd, Scratch, type Sshd } from './sshd.js';
+import { NotPermitted } from '../../src/errors.ts';
+import type { SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { sayHello } from './hello.ts';
+import { me, noSshd, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'host keys of a real sshd', () => {
   let scratch: Scratch;

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { NotPermitted } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { begin } from './begin.js';
-import { done } from './own-servers.js';
+import { NotPermitted } from '../../src/errors.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { begin } from './begin.ts';
+import { done } from './own-servers.ts';
 
 const pair = () =>
   generateKeyPairSync('rsa', {

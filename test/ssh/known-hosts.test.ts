@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { hashedName, knownName, lookUpHostKey, parseKnownHosts } from '../../src/ssh/known-hosts.js';
+import { hashedName, knownName, lookUpHostKey, parseKnownHosts } from '../../src/ssh/known-hosts.ts';
 
 const key = keyOf('ssh-ed25519', 'one');
 const other = keyOf('ssh-ed25519', 'other');

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
-import type { Launcher } from '../../src/ssh/launcher.js';
-import { directLauncher } from '../../src/ssh/launcher.js';
-import { localHost } from '../../src/ssh/local.js';
+import { Unavailable } from '../../src/errors.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import type { Launcher } from '../../src/ssh/launcher.ts';
+import { directLauncher } from '../../src/ssh/launcher.ts';
+import { localHost } from '../../src/ssh/local.ts';
 
 async function ended(launcher: Launcher, name: string) {
   for (;;) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
-import { CommandLimits, StartWatchdog } from '../../src/ssh/limits.js';
-import { outlastsTest } from '../helpers/time-limits.js';
+import { Interrupted, TimedOut, Unavailable } from '../../src/errors.ts';
+import { CommandLimits, StartWatchdog } from '../../src/ssh/limits.ts';
+import { outlastsTest } from '../helpers/time-limits.ts';
 
 const never = () => new Promise<never>(() => {});
 const shortLimits = { note: 20, end: 60 };

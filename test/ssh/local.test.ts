@@ -1,12 +1,12 @@
 import { createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
-import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
-import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
-import { localHost } from '../../src/ssh/local.js';
-import { skipWithout } from '../helpers/skipping.js';
-import { awkwardArguments } from './awkward.js';
-import { eventually, freePort, processesWith } from './sshd.js';
+import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.ts';
+import { prefixedHost } from '../../src/machines/containers/prefixed-host.ts';
+import { localHost } from '../../src/ssh/local.ts';
+import { skipWithout } from '../helpers/skipping.ts';
+import { awkwardArguments } from './awkward.ts';
+import { eventually, freePort, processesWith } from './sshd.ts';
 
 /** A fake container. As with docker exec, killing the prefix process does not kill the programs inside. */
 const detaching = ['sh', '-c', 'exec 3<&0; setsid "$@" <&3 3<&- & wait $!', 'container'];

@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loginMethods } from '../../src/ssh/login.js';
-import { parseOptions } from '../../src/ssh/ssh-config.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { sayHello } from './hello.js';
-import { me, noSshd, Scratch } from './sshd.js';
+import { loginMethods } from '../../src/ssh/login.ts';
+import { parseOptions } from '../../src/ssh/ssh-config.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { sayHello } from './hello.ts';
+import { me, noSshd, Scratch } from './sshd.ts';
 
 describe('login methods', () => {
   it.each([

@@ -1,8 +1,8 @@
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { done, OwnServers } from './own-servers.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { done, OwnServers } from './own-servers.ts';
 
 describeUnless(lacks('ssh-keygen'), 'server prompts', () => {
   let servers: OwnServers;

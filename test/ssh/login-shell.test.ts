@@ -1,15 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { appendFile, writeFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Interrupted } from '../../src/errors.js';
-import { prefixedHost } from '../../src/machines/containers/prefixed-host.js';
-import type { Host } from '../../src/ssh/host.js';
-import { localHost } from '../../src/ssh/local.js';
-import { OpenSshHost } from '../../src/ssh/openssh.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { eventually, me, noSshd, processesWith, Scratch } from './sshd.js';
+import { Interrupted } from '../../src/errors.ts';
+import { prefixedHost } from '../../src/machines/containers/prefixed-host.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { localHost } from '../../src/ssh/local.ts';
+import { OpenSshHost } from '../../src/ssh/openssh.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { eventually, me, noSshd, processesWith, Scratch } from './sshd.ts';
 
 /** Runs its arguments and prints text before and after, like a wrapper around `docker exec`. */
 const talkative = [

@@ -4,12 +4,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ConfigError, Unavailable } from '../../src/errors.js';
-import type { SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { sayHello } from './hello.js';
-import { eventually, freePort, me, noSshd, Scratch, type Sshd } from './sshd.js';
+import { ConfigError, Unavailable } from '../../src/errors.ts';
+import type { SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { sayHello } from './hello.ts';
+import { eventually, freePort, me, noSshd, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'logging in to a real sshd', () => {
   let scratch: Scratch;

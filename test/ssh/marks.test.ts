@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { MarkedOutput, markedArgv, newMark } from '../../src/ssh/marks.js';
-import { between, inChunks, seeded } from '../helpers/properties.js';
+import { MarkedOutput, markedArgv, newMark } from '../../src/ssh/marks.ts';
+import { between, inChunks, seeded } from '../helpers/properties.ts';
 
 /** Filters these bytes in chunks of these sizes. */
 function read(mark: string, sent: Buffer, sizes: readonly number[]) {

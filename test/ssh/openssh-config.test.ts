@@ -3,12 +3,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { OpenSshHost } from '../../src/ssh/openssh.js';
-import { sshOptions } from '../../src/ssh/openssh-cli.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { me, noSshd, Scratch, type Sshd } from './sshd.js';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { OpenSshHost } from '../../src/ssh/openssh.ts';
+import { sshOptions } from '../../src/ssh/openssh-cli.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { me, noSshd, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'ssh_config options for interactive sessions', () => {
   let scratch: Scratch;

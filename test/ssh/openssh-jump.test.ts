@@ -1,11 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Interrupted, Unavailable } from '../../src/errors.js';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { OpenSshHost } from '../../src/ssh/openssh.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
+import { Interrupted, Unavailable } from '../../src/errors.ts';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { OpenSshHost } from '../../src/ssh/openssh.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'the system’s ssh over jump hosts', () => {
   let scratch: Scratch;

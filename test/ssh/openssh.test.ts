@@ -5,14 +5,14 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../../src/errors.js';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { OpenSshHost } from '../../src/ssh/openssh.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { awkwardArguments } from './awkward.js';
-import { eventually, freePort, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
+import { Interrupted, NotPermitted, TimedOut, Unavailable } from '../../src/errors.ts';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { OpenSshHost } from '../../src/ssh/openssh.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { awkwardArguments } from './awkward.ts';
+import { eventually, freePort, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'the system’s ssh as a host', () => {
   let scratch: Scratch;

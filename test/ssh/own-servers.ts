@@ -3,9 +3,9 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { begin } from './begin.js';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { begin } from './begin.ts';
 
 /** The behaviour of a test server. By default it accepts a key and runs nothing. */
 export interface Behaviour {
@@ -19,10 +19,13 @@ export class OwnServers {
   readonly #servers: ssh2.Server[] = [];
   readonly #hosts: Host[] = [];
 
-  private constructor(
-    readonly directory: string,
-    readonly hostKey: string,
-  ) {}
+  readonly directory: string;
+  readonly hostKey: string;
+
+  private constructor(directory: string, hostKey: string) {
+    this.directory = directory;
+    this.hostKey = hostKey;
+  }
 
   static async create(): Promise<OwnServers> {
     const directory = await mkdtemp(join(tmpdir(), 'rabbitctl-servers-'));

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { done, OwnServers, relay } from './own-servers.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { done, OwnServers, relay } from './own-servers.ts';
 
 describeUnless(lacks('ssh-keygen'), 'the stderr of a ProxyCommand', () => {
   let servers: OwnServers;

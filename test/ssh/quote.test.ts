@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { DataError } from '../../src/errors.js';
-import { commandLine, quoteWords } from '../../src/text/quote.js';
-import { seeded } from '../helpers/properties.js';
-import { awkwardArguments } from './awkward.js';
+import { DataError } from '../../src/errors.ts';
+import { commandLine, quoteWords } from '../../src/text/quote.ts';
+import { seeded } from '../helpers/properties.ts';
+import { awkwardArguments } from './awkward.ts';
 
 const shells = ['/bin/sh', '/bin/dash', '/bin/bash', '/bin/zsh', '/bin/ksh', '/usr/bin/fish', '/usr/bin/tcsh'].filter(
   existsSync,

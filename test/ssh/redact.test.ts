@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
-import { commandName, redactedLine } from '../../src/ssh/redact.js';
-import { asRootArgv } from '../../src/ssh/sudo.js';
+import { toolArgv } from '../../src/machines/broker/rabbitmqctl.ts';
+import { commandName, redactedLine } from '../../src/ssh/redact.ts';
+import { asRootArgv } from '../../src/ssh/sudo.ts';
 
 describe('a redacted line', () => {
   it.each([

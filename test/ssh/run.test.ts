@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.js';
-import type { Host } from '../../src/ssh/host.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import { sudoRelay } from '../../src/ssh/sudo/functions.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { awkwardArguments } from './awkward.js';
-import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.js';
+import { DataError, Interrupted, TimedOut, Unavailable } from '../../src/errors.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import { sudoRelay } from '../../src/ssh/sudo/functions.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { awkwardArguments } from './awkward.ts';
+import { eventually, me, noSshd, processesWith, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'commands over a real sshd', () => {
   let scratch: Scratch;

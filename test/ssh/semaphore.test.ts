@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Interrupted, NotPermitted, TimedOut } from '../../src/errors.js';
-import type { Host, SshSettings } from '../../src/ssh/host.js';
-import { OpenSshHost } from '../../src/ssh/openssh.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
+import { Interrupted, NotPermitted, TimedOut } from '../../src/errors.ts';
+import type { Host, SshSettings } from '../../src/ssh/host.ts';
+import { OpenSshHost } from '../../src/ssh/openssh.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { begin } from './begin.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { begin } from './begin.ts';
 
 /** Twenty processes start slowly on a busy machine. */
 const waitOptions = { timeout: 20_000 };

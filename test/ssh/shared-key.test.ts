@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Interrupted } from '../../src/errors.js';
+import { Interrupted } from '../../src/errors.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { done, OwnServers } from './own-servers.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { done, OwnServers } from './own-servers.ts';
 
 describeUnless(lacks('ssh-keygen'), 'hosts that share an encrypted key', () => {
   let servers: OwnServers;

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { sharedMasterOptions } from '../../src/ssh/openssh-cli.js';
-import { hasOpenMaster } from '../../src/ssh/shared-master.js';
-import type { ResolvedHost } from '../../src/ssh/ssh-config.js';
+import { sharedMasterOptions } from '../../src/ssh/openssh-cli.ts';
+import { hasOpenMaster } from '../../src/ssh/shared-master.ts';
+import type { ResolvedHost } from '../../src/ssh/ssh-config.ts';
 
 test("an open master does not replace rabbitctl's own jump host", async () => {
   const place = mkdtempSync(join(tmpdir(), 'rabbitctl-master-'));

@@ -4,10 +4,10 @@ import { writeFile } from 'node:fs/promises';
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { sayHello } from './hello.js';
-import { cut, done, OwnServers } from './own-servers.js';
-import { eventually, noSshd, processesWith, Scratch } from './sshd.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { sayHello } from './hello.ts';
+import { cut, done, OwnServers } from './own-servers.ts';
+import { eventually, noSshd, processesWith, Scratch } from './sshd.ts';
 
 /** As in ssh, ConnectTimeout covers only the connection and the key exchange. */
 const connectDeadline = 2500;

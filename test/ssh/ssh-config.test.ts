@@ -3,13 +3,13 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ConfigError } from '../../src/errors.js';
-import { jumpSettings } from '../../src/ssh/route.js';
-import { expandPath, expandTokens, parseOptions, resolveHost } from '../../src/ssh/ssh-config.js';
-import { needsOpenSsh } from '../../src/ssh/ssh-host.js';
-import { attachTerminal } from '../../src/ssh/terminal.js';
+import { ConfigError } from '../../src/errors.ts';
+import { jumpSettings } from '../../src/ssh/route.ts';
+import { expandPath, expandTokens, parseOptions, resolveHost } from '../../src/ssh/ssh-config.ts';
+import { needsOpenSsh } from '../../src/ssh/ssh-host.ts';
+import { attachTerminal } from '../../src/ssh/terminal.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
+import { describeUnless } from '../helpers/skipping.ts';
 
 /** OpenSSH expands `~` to this directory and ignores $HOME. */
 const home = userInfo().homedir;

@@ -2,11 +2,11 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { SshSettings } from '../../src/ssh/host.js';
-import { resolveHost } from '../../src/ssh/ssh-config.js';
-import { needsOpenSsh, openHost } from '../../src/ssh/ssh-host.js';
-import { describeUnless } from '../helpers/skipping.js';
-import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.js';
+import type { SshSettings } from '../../src/ssh/host.ts';
+import { resolveHost } from '../../src/ssh/ssh-config.ts';
+import { needsOpenSsh, openHost } from '../../src/ssh/ssh-host.ts';
+import { describeUnless } from '../helpers/skipping.ts';
+import { eventually, me, noSshd, Scratch, type Sshd } from './sshd.ts';
 
 describeUnless(noSshd, 'the system’s ssh', () => {
   let scratch: Scratch;

@@ -17,7 +17,11 @@ export const me = userInfo().username;
 export class Scratch {
   readonly #running: Sshd[] = [];
 
-  private constructor(readonly directory: string) {}
+  readonly directory: string;
+
+  private constructor(directory: string) {
+    this.directory = directory;
+  }
 
   static async create(): Promise<Scratch> {
     const scratch = new Scratch(await mkdtemp(join(tmpdir(), 'rabbitctl-sshd-')));
@@ -111,12 +115,16 @@ export class Sshd {
   log = '';
   readonly #gone: Promise<unknown>;
 
-  constructor(
-    readonly child: ChildProcess,
-    readonly port: number,
-    readonly directory: string,
-    readonly hostKey: string,
-  ) {
+  readonly child: ChildProcess;
+  readonly port: number;
+  readonly directory: string;
+  readonly hostKey: string;
+
+  constructor(child: ChildProcess, port: number, directory: string, hostKey: string) {
+    this.child = child;
+    this.port = port;
+    this.directory = directory;
+    this.hostKey = hostKey;
     child.stderr?.on('data', (chunk) => {
       this.log += chunk;
     });

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net';
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { TimedOut } from '../../src/errors.js';
+import { TimedOut } from '../../src/errors.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { begin } from './begin.js';
-import { done, OwnServers } from './own-servers.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { begin } from './begin.ts';
+import { done, OwnServers } from './own-servers.ts';
 
 const gigabyte = 1024 * 1024 * 1024;
 

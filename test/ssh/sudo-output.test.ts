@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ExecOptions, Host } from '../../src/ssh/host.js';
-import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
-import { listOf, seeded, textOf } from '../helpers/properties.js';
+import type { ExecOptions, Host } from '../../src/ssh/host.ts';
+import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.ts';
+import { listOf, seeded, textOf } from '../helpers/properties.ts';
 
 const mark = 'rabbitctl-sudo-mark-12-34';
 

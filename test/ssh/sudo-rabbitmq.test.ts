@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { becomeRabbitmq, runAsRabbitmq } from '../../src/ssh/sudo.js';
-import { bareMachine } from './bare-machine.js';
+import { becomeRabbitmq, runAsRabbitmq } from '../../src/ssh/sudo.ts';
+import { bareMachine } from './bare-machine.ts';
 
 const { machine, program } = bareMachine();
 const words = ['-c', 'a b', '$HOME', "it's"];

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { NotPermitted, Unavailable } from '../../src/errors.js';
-import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.js';
-import { bareMachine } from './bare-machine.js';
+import { NotPermitted, Unavailable } from '../../src/errors.ts';
+import { asRootArgv, runAsRoot } from '../../src/ssh/sudo.ts';
+import { bareMachine } from './bare-machine.ts';
 
 const { machine, program } = bareMachine();
 

@@ -3,13 +3,13 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { toolArgv } from '../../src/machines/broker/rabbitmqctl.js';
-import type { ExecOptions, Host } from '../../src/ssh/host.js';
-import { markedArgv } from '../../src/ssh/marks.js';
-import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo/functions.js';
-import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.js';
-import { asRootArgv } from '../../src/ssh/sudo.js';
-import { commandLine } from '../../src/text/quote.js';
+import { toolArgv } from '../../src/machines/broker/rabbitmqctl.ts';
+import type { ExecOptions, Host } from '../../src/ssh/host.ts';
+import { markedArgv } from '../../src/ssh/marks.ts';
+import { filteringSudo, modulesCode, modulesPrefix, plainSudo } from '../../src/ssh/sudo/functions.ts';
+import { runPastSudo } from '../../src/ssh/sudo/run-past-sudo.ts';
+import { asRootArgv } from '../../src/ssh/sudo.ts';
+import { commandLine } from '../../src/text/quote.ts';
 
 it.each([
   ['silent modules', { sudo: 'session required pam_unix.so\n# session optional pam_echo.so' }, ''],

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { CheckFailed, Unavailable } from '../../src/errors.js';
-import { nodeBroker } from '../../src/machines/broker/broker-service.js';
-import type { Host, Output } from '../../src/ssh/host.js';
-import { systemdLauncher } from '../../src/ssh/launcher.js';
+import { CheckFailed, Unavailable } from '../../src/errors.ts';
+import { nodeBroker } from '../../src/machines/broker/broker-service.ts';
+import type { Host, Output } from '../../src/ssh/host.ts';
+import { systemdLauncher } from '../../src/ssh/launcher.ts';
 
 /** A machine that gives the same answer to every program and records the commands. */
 function machine(output: Partial<Output>) {

@@ -1,10 +1,10 @@
 import type ssh2 from 'ssh2';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openHost } from '../../src/ssh/ssh-host.js';
+import { openHost } from '../../src/ssh/ssh-host.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { describeUnless } from '../helpers/skipping.js';
-import { done, OwnServers } from './own-servers.js';
-import { me, noSshd, Scratch } from './sshd.js';
+import { describeUnless } from '../helpers/skipping.ts';
+import { done, OwnServers } from './own-servers.ts';
+import { me, noSshd, Scratch } from './sshd.ts';
 
 describeUnless(lacks('ssh-keygen'), 'a login in two steps', () => {
   let servers: OwnServers;

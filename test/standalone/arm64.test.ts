@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { debootstrap } from '../lab/base-system.js';
-import { run, tryRun } from '../lab/child-process.js';
-import { installMissing } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import { reportToStderr } from '../lab/report.js';
-import { withLab } from '../lab/with-lab.js';
-import { buildDebian, cloneOf, committedSources } from './built-releases.js';
+import { debootstrap } from '../lab/base-system.ts';
+import { run, tryRun } from '../lab/child-process.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { buildDebian, cloneOf, committedSources } from './built-releases.ts';
 
 // Runs the arm64 executable under emulation, to test its behaviour but not its speed. This takes minutes, so only
 // `npm run test:standalone` runs it.

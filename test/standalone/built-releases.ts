@@ -1,7 +1,7 @@
 import { cpSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../lab/child-process.js';
+import { run } from '../lab/child-process.ts';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 

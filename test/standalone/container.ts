@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Finished, run, type StartOptions, tryRun } from '../lab/child-process.js';
+import { type Finished, run, type StartOptions, tryRun } from '../lab/child-process.ts';
 
 const enter = `set -e
 mount --bind "$0" "$0"

@@ -2,11 +2,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { utf16 } from '../helpers/saved-text.js';
-import { run } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import type { Releases } from './built-releases.js';
-import { Container } from './container.js';
+import { utf16 } from '../helpers/saved-text.ts';
+import { run } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Releases } from './built-releases.ts';
+import { Container } from './container.ts';
 
 const variables =
   'HOME USER LOGNAME SHELL PATH TERM TMPDIR XDG_CONFIG_HOME XDG_CACHE_HOME XDG_STATE_HOME RABBITCTL_CONFIG RABBITCTL_TOKEN http_proxy';

@@ -3,12 +3,12 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { run, tryRun } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import { hostPlaces } from '../lab/places.js';
-import { withLab } from '../lab/with-lab.js';
-import { buildReleases, committedSources, type Releases } from './built-releases.js';
-import { testInContainer } from './in-container.js';
+import { run, tryRun } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import { hostPlaces } from '../lab/places.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { buildReleases, committedSources, type Releases } from './built-releases.ts';
+import { testInContainer } from './in-container.ts';
 
 // The release files, built as docs/installation.md describes, must work without this tree and be reproducible.
 

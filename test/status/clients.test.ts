@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { clientRate, clientsWithMostConnections, listClients, topClientsText } from '../../src/status/clients.js';
-import { fakeApi } from '../commands/fakes.js';
+import { clientRate, clientsWithMostConnections, listClients, topClientsText } from '../../src/status/clients.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 const open = (from: string, user: string, node = 'rabbit@mq1') => ({ name: `${from} -> 10.0.0.1:5672`, user, node });
 const tracked = [

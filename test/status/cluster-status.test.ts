@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import { Unavailable } from '../../src/errors.js';
-import { gatherClusterStatus } from '../../src/status/cluster-status.js';
-import { fakeApi } from '../commands/fakes.js';
+import type { Cluster, Node } from '../../src/cluster/cluster.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { gatherClusterStatus } from '../../src/status/cluster-status.ts';
+import { fakeApi } from '../commands/fakes.ts';
 
 const listener = (node: string) => ({ node, protocol: 'amqp', ip_address: '::', port: 5672 });
 const runs = (name: string) => ({ name, type: 'disc', running: true, processors: 2 });

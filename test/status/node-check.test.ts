@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ApiRefused } from '../../src/api/errors.js';
-import { type ManagementApi, path } from '../../src/api/management-api.js';
-import { NotFound } from '../../src/errors.js';
-import { pollHealthCheck } from '../../src/status/node-check.js';
+import { ApiRefused } from '../../src/api/errors.ts';
+import { type ManagementApi, path } from '../../src/api/management-api.ts';
+import { NotFound } from '../../src/errors.ts';
+import { pollHealthCheck } from '../../src/status/node-check.ts';
 
 const check = path`health/checks/node-is-quorum-critical`;
 const failed = () => new ApiRefused('503', { status: 503, answer: { status: 'failed', reason: 'two queues' } });

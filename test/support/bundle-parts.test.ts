@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import type { Node } from '../../src/cluster/cluster.js';
-import { Unavailable } from '../../src/errors.js';
-import { collectNode } from '../../src/support/node-files.js';
-import { packArchive } from '../../src/support/tar.js';
-import { hideInErlangConfig, hideInLog, hideInSettings } from '../../src/text/hide-secrets.js';
+import type { Node } from '../../src/cluster/cluster.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { collectNode } from '../../src/support/node-files.ts';
+import { packArchive } from '../../src/support/tar.ts';
+import { hideInErlangConfig, hideInLog, hideInSettings } from '../../src/text/hide-secrets.ts';
 
 it('writes an archive that tar reads, also with a long path', async () => {
   const long = `nodes/${'rabbit@mq1.example.com/'.repeat(6)}log.txt`;

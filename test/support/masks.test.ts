@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { hideInEnvFile } from '../../src/support/env-file.js';
-import { chooseMasks } from '../../src/support/masks.js';
-import { seeded } from '../helpers/properties.js';
+import { hideInEnvFile } from '../../src/support/env-file.ts';
+import { chooseMasks } from '../../src/support/masks.ts';
+import { seeded } from '../helpers/properties.ts';
 
 const harmless = ['NODENAME=rabbit@mq1', 'export RABBITMQ_LOG_BASE="$HOME/log"', "SERVER_ADDITIONAL_ERL_ARGS='+S 4:4'"];
 const secret = [

@@ -1,14 +1,14 @@
 import * as ts from 'typescript/ast';
 import { describe, expect, it } from 'vitest';
-import { requiresNodeName } from '../../src/cli/connecting/connect.js';
-import { allFlags } from '../../src/cli/declaration/command-syntax.js';
-import { splitCommandLine } from '../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { type AdviceOptions, commandToType } from '../../src/text/advice.js';
-import { commandLinesIn } from '../cli/example-words.js';
-import { type Advised, advisedCommands, placeOf, sample } from './advised-commands.js';
-import { commands, table } from './snapshot.js';
-import { parsed, sourceFiles } from './source-imports.js';
+import { requiresNodeName } from '../../src/cli/connecting/connect.ts';
+import { allFlags } from '../../src/cli/declaration/command-syntax.ts';
+import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { type AdviceOptions, commandToType } from '../../src/text/advice.ts';
+import { commandLinesIn } from '../cli/example-words.ts';
+import { type Advised, advisedCommands, placeOf, sample } from './advised-commands.ts';
+import { commands, table } from './snapshot.ts';
+import { parsed, sourceFiles } from './source-imports.ts';
 
 const advised = advisedCommands();
 

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import * as ts from 'typescript/ast';
-import { commandOf } from '../../src/cluster/stored-runs/run-kind.js';
-import { importsOf, parsed, root, sourceFiles } from './source-imports.js';
+import { commandOf } from '../../src/cluster/stored-runs/run-kind.ts';
+import { importsOf, parsed, root, sourceFiles } from './source-imports.ts';
 
 /** Stands for every word that is known at run time only. */
 export const sample = '3';

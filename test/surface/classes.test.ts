@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { Command } from '@oclif/core';
 import { expect, it } from 'vitest';
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import { commands, table } from './snapshot.js';
-import { root } from './source-imports.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import { commands, table } from './snapshot.ts';
+import { root } from './source-imports.ts';
 
 const files = readdirSync(`${root}/src/commands`, { recursive: true, encoding: 'utf8' }).filter((file) =>
   file.includes('.'),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { closure, importsOfSources } from './source-imports.js';
+import { closure, importsOfSources } from './source-imports.ts';
 
 const sources = importsOfSources();
 const heavy = ['amqplib', 'undici', 'ssh2', 'cli-table3', 'smol-toml'];

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { parseConfig } from '../../src/config/config-parser.js';
-import { root } from './source-imports.js';
+import { parseConfig } from '../../src/config/config-parser.ts';
+import { root } from './source-imports.ts';
 
 const page = ['configuration.md', 'connection-reference.md']
   .map((name) => readFileSync(join(root, 'docs', name), 'utf8'))

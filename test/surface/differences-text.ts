@@ -1,6 +1,6 @@
-import { isInRange } from '../../src/versions/capabilities.js';
-import { differences } from '../parity/differences.js';
-import { recordedVersions } from '../parity/recorded.js';
+import { isInRange } from '../../src/versions/capabilities.ts';
+import { differences } from '../parity/differences.ts';
+import { recordedVersions } from '../parity/recorded.ts';
 
 /** docs/differences.md: the deliberate differences that the parity tests list or mask. */
 export function differencesText(): string {

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { differences } from '../parity/differences.js';
-import type { Row } from '../parity/row.js';
-import { commands } from './snapshot.js';
+import { differences } from '../parity/differences.ts';
+import type { Row } from '../parity/row.ts';
+import { commands } from './snapshot.ts';
 
 const folder = fileURLToPath(new URL('../parity/rows', import.meta.url));
 const files = await Promise.all(

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { root } from './source-imports.js';
+import { root } from './source-imports.ts';
 
 const repositoryPath = /(?<![\w/.-])(?:src|test|docs|release)\/[\w/.-]*[\w/]/g;
 const placeholder = /\b(NAME|RESOURCE)\b/;

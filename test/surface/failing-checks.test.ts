@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { isCheck, isFailedCheck } from '../parity/check-outcome.js';
-import { formatterOf } from '../parity/compare.js';
-import { commandOf } from '../parity/recorded.js';
-import { healthCheckChangeRows, healthCheckRows } from '../parity/rows/health-checks.js';
-import { memberOfQueueRows } from '../parity/rows/members-of-queues.js';
-import { membershipRows } from '../parity/rows/membership.js';
-import { mirroringPolicyRows } from '../parity/rows/mirroring-policies.js';
-import { nodeFactChangeRows } from '../parity/rows/node-facts.js';
-import { nodeChangeRows } from '../parity/rows/nodes.js';
-import { commands } from './snapshot.js';
+import { isCheck, isFailedCheck } from '../parity/check-outcome.ts';
+import { formatterOf } from '../parity/compare.ts';
+import { commandOf } from '../parity/recorded.ts';
+import { healthCheckChangeRows, healthCheckRows } from '../parity/rows/health-checks.ts';
+import { memberOfQueueRows } from '../parity/rows/members-of-queues.ts';
+import { membershipRows } from '../parity/rows/membership.ts';
+import { mirroringPolicyRows } from '../parity/rows/mirroring-policies.ts';
+import { nodeFactChangeRows } from '../parity/rows/node-facts.ts';
+import { nodeChangeRows } from '../parity/rows/nodes.ts';
+import { commands } from './snapshot.ts';
 
 const failing = [
   ...[...healthCheckRows, ...healthCheckChangeRows, ...nodeChangeRows, ...nodeFactChangeRows],

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { expect, it } from 'vitest';
-import { importsOfSources, loadedWith } from './source-imports.js';
+import { importsOfSources, loadedWith } from './source-imports.ts';
 
 const sources = importsOfSources();
 
@@ -343,7 +343,7 @@ it('node tools are called through node.tool(), except for discovery and streamed
   const importsRunner = (file: string) =>
     readFileSync(file, 'utf8')
       .replace(/^import \{ parseToolJson \} from .*$/m, '')
-      .includes('broker/rabbitmqctl.js');
+      .includes('broker/rabbitmqctl.ts');
   expect(importers('src/machines/broker/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
     new Set(['src/cluster/broker-node.ts', 'src/cluster/discovery.ts', 'src/cli/fallback/node-tool.ts']),

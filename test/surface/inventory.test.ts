@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { allFlags } from '../../src/cli/declaration/command-syntax.js';
-import { globalFlags } from '../../src/cli/flags/global.js';
-import { type Flag, flag, option } from '../../src/cli/flags/input.js';
-import { parseInput } from '../../src/cli/parsing/parse.js';
-import { sampleCommand } from '../cli/sample-command.js';
-import { inventory, type Known, type KnownOption } from './inventory.js';
-import { commands } from './snapshot.js';
+import { allFlags } from '../../src/cli/declaration/command-syntax.ts';
+import { globalFlags } from '../../src/cli/flags/global.ts';
+import { type Flag, flag, option } from '../../src/cli/flags/input.ts';
+import { parseInput } from '../../src/cli/parsing/parse.ts';
+import { sampleCommand } from '../cli/sample-command.ts';
+import { inventory, type Known, type KnownOption } from './inventory.ts';
+import { commands } from './snapshot.ts';
 
 const globals: Readonly<Record<string, Flag>> = globalFlags;
 

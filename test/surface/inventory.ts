@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './source-imports.js';
+import { root } from './source-imports.ts';
 
 /** A command of RabbitMQ's tools, 3.8 to 4.4: read from their sources. */
 export interface Known {

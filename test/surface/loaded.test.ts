@@ -2,9 +2,9 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { json, serve } from '../api/servers.js';
-import { builtTool } from '../cli/built-tool.js';
-import { recordedRun } from './recorded-run.js';
+import { json, serve } from '../api/servers.ts';
+import { builtTool } from '../cli/built-tool.ts';
+import { recordedRun } from './recorded-run.ts';
 
 // The modules inside a standalone executable cannot be observed.
 const it = test.skipIf(process.env.RABBITCTL_BIN !== undefined);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { answers, outputSchema, variantsOf } from '../../src/output/catalogue.js';
-import { ajv } from '../output/schemas.js';
-import { commands } from './snapshot.js';
+import { answers, outputSchema, variantsOf } from '../../src/output/catalogue.ts';
+import { ajv } from '../output/schemas.ts';
+import { commands } from './snapshot.ts';
 
 const definitions = commands.map(({ definition }) => definition).filter(({ takesOutput }) => takesOutput);
 

@@ -1,5 +1,5 @@
-import { type Recorded, type RecordedRow, recordings } from '../parity/recorded.js';
-import { commands } from './snapshot.js';
+import { type Recorded, type RecordedRow, recordings } from '../parity/recorded.ts';
+import { commands } from './snapshot.ts';
 
 /** docs/parity.md: for each command, what the last full run compared and how rabbitctl answered. */
 export function parityText(): string {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { recorded, recordings } from '../parity/recorded.js';
-import { inventory } from './inventory.js';
-import { commands } from './snapshot.js';
+import { recorded, recordings } from '../parity/recorded.ts';
+import { inventory } from './inventory.ts';
+import { commands } from './snapshot.ts';
 
 const suites = { '3.8': 'bullseye', '3.10': 'bookworm', '4.0': 'trixie', '4.3': 'forky', '4.4': '4.4.2' };
 

@@ -1,7 +1,7 @@
 import * as ts from 'typescript/ast';
 import { expect, it } from 'vitest';
-import { placeOf } from './advised-commands.js';
-import { parsed, sourceFiles } from './source-imports.js';
+import { placeOf } from './advised-commands.ts';
+import { parsed, sourceFiles } from './source-imports.ts';
 
 it('src spreads no object literal, because the compiler does not check its keys', () => {
   const found: string[] = [];

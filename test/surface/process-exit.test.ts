@@ -1,6 +1,6 @@
 import * as ts from 'typescript/ast';
 import { expect, it } from 'vitest';
-import { parsed, sourceFiles } from './source-imports.js';
+import { parsed, sourceFiles } from './source-imports.ts';
 
 it('src calls process.exit, which cuts piped output, only after a signal or a crash', () => {
   const bad = sourceFiles().flatMap((file) => {

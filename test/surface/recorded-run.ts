@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { type Ended, ended, start } from '../cli/run-tool.js';
+import { type Ended, ended, start } from '../cli/run-tool.ts';
 
 export interface RecordedRun extends Ended {
   /** The chunks that were loaded. */

@@ -1,7 +1,7 @@
-import { sections } from '../../src/cli/declaration/topics.js';
-import { type HelpPage, helpPage, isCaption, RabbitHelp } from '../../src/cli/help/help.js';
-import type { CommandTable } from '../../src/cli/parsing/command-table.js';
-import { examples } from '../hosts/example-story.js';
+import { sections } from '../../src/cli/declaration/topics.ts';
+import { type HelpPage, helpPage, isCaption, RabbitHelp } from '../../src/cli/help/help.ts';
+import type { CommandTable } from '../../src/cli/parsing/command-table.ts';
+import { examples } from '../hosts/example-story.ts';
 
 /**
  * docs/reference/: the text of each page by name, generated from the declarations: a page per section, and an index.

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { table } from './snapshot.js';
+import { table } from './snapshot.ts';
 
 const commands = await Promise.all(table.names.map(async (name) => ({ name, command: await table.load(name) })));
 type Entry = (typeof commands)[number];

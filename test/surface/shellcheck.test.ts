@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { installMissing, labUnavailable } from '../lab/debian-packages.js';
-import { reportToStderr } from '../lab/report.js';
+import { installMissing, labUnavailable } from '../lab/debian-packages.ts';
+import { reportToStderr } from '../lab/report.ts';
 
 const isInstalled = spawnSync('shellcheck', ['--version']).status === 0;
 const isSkipped = !isInstalled && labUnavailable() !== undefined;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { sections } from '../../src/cli/declaration/topics.js';
-import * as errors from '../../src/errors.js';
-import { commands, help, helpTexts, inputs, table, tree } from './snapshot.js';
+import { sections } from '../../src/cli/declaration/topics.ts';
+import * as errors from '../../src/errors.ts';
+import { commands, help, helpTexts, inputs, table, tree } from './snapshot.ts';
 
 it('the tree of commands', async () => {
   await expect(tree()).toMatchFileSnapshot('snapshots/commands.txt');

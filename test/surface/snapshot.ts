@@ -1,9 +1,9 @@
-import type { CommandClass } from '../../src/cli/declaration/command.js';
-import { sections } from '../../src/cli/declaration/topics.js';
-import type { Argument, Flag } from '../../src/cli/flags/input.js';
-import { RabbitHelp } from '../../src/cli/help/help.js';
-import { createCommandTable } from '../../src/cli/parsing/command-table.js';
-import { sourceConfig } from '../helpers/sources.js';
+import type { CommandClass } from '../../src/cli/declaration/command.ts';
+import { sections } from '../../src/cli/declaration/topics.ts';
+import type { Argument, Flag } from '../../src/cli/flags/input.ts';
+import { RabbitHelp } from '../../src/cli/help/help.ts';
+import { createCommandTable } from '../../src/cli/parsing/command-table.ts';
+import { sourceConfig } from '../helpers/sources.ts';
 
 export const table = createCommandTable(await sourceConfig());
 

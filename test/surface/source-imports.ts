@@ -79,7 +79,7 @@ export function importsOf(file: string): readonly Import[] {
 
 function targetOf(file: string, specifier: string): string {
   if (specifier.startsWith('.')) {
-    const path = relative(root, join(root, dirname(file), specifier)).replace(/\.js$/, '.ts');
+    const path = relative(root, join(root, dirname(file), specifier));
     return path.replace(/^dist\//, 'src/');
   }
   if (specifier.startsWith('node:')) return specifier;

@@ -1,6 +1,6 @@
 import * as ts from 'typescript/ast';
 import { expect, it } from 'vitest';
-import { parsed, sourceFiles, syntaxOf } from './source-imports.js';
+import { parsed, sourceFiles, syntaxOf } from './source-imports.ts';
 
 /** `4.3.0`, `3.13`, or a prefix such as `3.`. */
 const versionText = /^[3-9]\.(\d+\.?){0,2}$/;

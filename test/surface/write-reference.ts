@@ -1,11 +1,11 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createCommandTable } from '../../src/cli/parsing/command-table.js';
-import { sourceConfig } from '../helpers/sources.js';
-import { differencesText } from './differences-text.js';
-import { parityText } from './parity-text.js';
-import { referencePages } from './reference-text.js';
+import { createCommandTable } from '../../src/cli/parsing/command-table.ts';
+import { sourceConfig } from '../helpers/sources.ts';
+import { differencesText } from './differences-text.ts';
+import { parityText } from './parity-text.ts';
+import { referencePages } from './reference-text.ts';
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 await rm(`${root}/docs/reference`, { recursive: true, force: true });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { readers, writers } from '../hosts/losses/writing-commands.js';
-import { commands } from './snapshot.js';
+import { readers, writers } from '../hosts/losses/writing-commands.ts';
+import { commands } from './snapshot.ts';
 
 it('every command that may write has a row in test/hosts/losses/writing-commands.ts', () => {
   const mayWrite = commands.filter(

@@ -3,8 +3,8 @@ import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { DataError } from '../../src/errors.js';
-import { readingFile, unhandledFileError, writingFile } from '../../src/system/file-error.js';
+import { DataError } from '../../src/errors.ts';
+import { readingFile, unhandledFileError, writingFile } from '../../src/system/file-error.ts';
 
 it.each([
   ['/nowhere/a.json', 66, 'no such file or directory', 'Check the path'],

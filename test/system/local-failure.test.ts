@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { parseEndpoint } from '../../src/api/api-settings.js';
-import { explainConnectError, explainRequestError } from '../../src/api/transport-errors.js';
-import { LocalFailure, Unavailable } from '../../src/errors.js';
-import { localFailure, unlessLocalFailure } from '../../src/system/local-failure.js';
-import { broker } from '../cli/broker.js';
-import { program, programArgv } from '../helpers/program.js';
-import { tryRun } from '../lab/child-process.js';
+import { parseEndpoint } from '../../src/api/api-settings.ts';
+import { explainConnectError, explainRequestError } from '../../src/api/transport-errors.ts';
+import { LocalFailure, Unavailable } from '../../src/errors.ts';
+import { localFailure, unlessLocalFailure } from '../../src/system/local-failure.ts';
+import { broker } from '../cli/broker.ts';
+import { program, programArgv } from '../helpers/program.ts';
+import { tryRun } from '../lab/child-process.ts';
 
 const system = (code: string, syscall = 'connect', address = '192.0.2.1') =>
   Object.assign(new Error(`${syscall} ${code}`), { code, syscall, address });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { makePrivateDirectory } from '../../src/system/make-folder.js';
+import { makePrivateDirectory } from '../../src/system/make-folder.ts';
 
 let place = '';
 beforeEach(() => {

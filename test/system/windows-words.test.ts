@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { changedJsonHint, unescapedWords, windowsLine } from '../../src/system/windows-words.js';
-import { commandToWrite } from '../../src/text/advice.js';
+import { changedJsonHint, unescapedWords, windowsLine } from '../../src/system/windows-words.ts';
+import { commandToWrite } from '../../src/text/advice.ts';
 import { lacks } from '../helpers/programs.mjs';
-import { seeded } from '../helpers/properties.js';
-import { titled } from '../helpers/skipping.js';
+import { seeded } from '../helpers/properties.ts';
+import { titled } from '../helpers/skipping.ts';
 
 /** Has no `*`, which PowerShell expands on Linux only. */
 const awkward = [

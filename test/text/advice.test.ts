@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { adviceRoute } from '../../src/cli/connecting/connect.js';
-import type { GlobalFlags } from '../../src/cli/flags/global.js';
-import { globalFlags } from '../../src/cli/flags/global.js';
-import { emptyConfig } from '../../src/config/config-file.js';
-import { emptyLayer } from '../../src/config/layer.js';
-import { resolveSettings } from '../../src/config/settings.js';
-import { commandHere, commandOnMachine, commandToType, lines, setAdviceRoute } from '../../src/text/advice.js';
+import { adviceRoute } from '../../src/cli/connecting/connect.ts';
+import type { GlobalFlags } from '../../src/cli/flags/global.ts';
+import { globalFlags } from '../../src/cli/flags/global.ts';
+import { emptyConfig } from '../../src/config/config-file.ts';
+import { emptyLayer } from '../../src/config/layer.ts';
+import { resolveSettings } from '../../src/config/settings.ts';
+import { commandHere, commandOnMachine, commandToType, lines, setAdviceRoute } from '../../src/text/advice.ts';
 
 afterEach(() => setAdviceRoute());
 

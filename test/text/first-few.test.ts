@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { andMore, joinFirst } from '../../src/text/first-few.js';
+import { andMore, joinFirst } from '../../src/text/first-few.ts';
 
 it('counts only the names that it leaves out', () => {
   expect(joinFirst(['a', 'b'], 2)).toBe('a, b');

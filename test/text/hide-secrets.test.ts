@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Terminal } from '../../src/cli/process/terminal.js';
-import { hideInLog } from '../../src/cluster/log-lines.js';
-import { fieldsText } from '../../src/definitions/differences.js';
-import { DataError } from '../../src/errors.js';
-import { errorText } from '../../src/format/error-text.js';
-import { errorLine } from '../../src/output/print-output.js';
-import { planJson } from '../../src/runs/progress/plan-text.js';
+import { Terminal } from '../../src/cli/process/terminal.ts';
+import { hideInLog } from '../../src/cluster/log-lines.ts';
+import { fieldsText } from '../../src/definitions/differences.ts';
+import { DataError } from '../../src/errors.ts';
+import { errorText } from '../../src/format/error-text.ts';
+import { errorLine } from '../../src/output/print-output.ts';
+import { planJson } from '../../src/runs/progress/plan-text.ts';
 import {
   hideInArgument,
   hideInJson,
@@ -15,8 +15,8 @@ import {
   hideInReport,
   hideInUri,
   hideSecrets,
-} from '../../src/text/hide-secrets.js';
-import { run } from '../cli/world.js';
+} from '../../src/text/hide-secrets.ts';
+import { run } from '../cli/world.ts';
 
 const leak = /SEC|RET|83,69,67/;
 const pieces = [...'a1:@/?#%&"\'\\ ,$é€{}[]=+!', '://', '%40', '?password='];

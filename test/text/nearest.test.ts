@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { jaro, nearest } from '../../src/text/nearest.js';
-import { table } from '../cli/world.js';
+import { jaro, nearest } from '../../src/text/nearest.ts';
+import { table } from '../cli/world.ts';
 
 /** The expected values come from Elixir's String.jaro_distance. */
 const likeness: readonly (readonly [string, string, number])[] = [

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseThreshold } from '../../src/config/health-thresholds.js';
-import { likelyMeaning, parseDuration, parsePercentage, parseSize, plainVersion } from '../../src/text/quantities.js';
+import { parseThreshold } from '../../src/config/health-thresholds.ts';
+import { likelyMeaning, parseDuration, parsePercentage, parseSize, plainVersion } from '../../src/text/quantities.ts';
 
 const seeded = { seed: 5672, numRuns: 500 };
 const small = fc.nat(999);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Channel, connect, type Options } from 'amqplib';
 import { onTestFinished } from 'vitest';
-import { until } from '../lab/until.js';
+import { until } from '../lab/until.ts';
 
 /** Starts a client that runs `setUp` on each connection, and reconnects after any error until the test ends. */
 export function startApplication(target: Options.Connect, setUp: (channel: Channel) => Promise<unknown>) {

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ChannelModel } from 'amqplib';
-import type { Queue } from './publisher.js';
-import { type Brokers, Sessions } from './sessions.js';
+import type { Queue } from './publisher.ts';
+import { type Brokers, Sessions } from './sessions.ts';
 
 /** In ms. Longer than a queue stays without a leader. */
 const idleTimeout = 20_000;

@@ -1,5 +1,5 @@
-import { type Broker, publishAll } from './messages-kept.js';
-import { Sessions } from './sessions.js';
+import { type Broker, publishAll } from './messages-kept.ts';
+import { Sessions } from './sessions.ts';
 
 /** Does what an application does after each connect: declares its durable queue, and publishes with confirms. */
 export async function declareAndPublish(broker: Broker, queue: string, type: string, count = 1): Promise<void> {

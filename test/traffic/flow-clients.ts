@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib';
-import { typeLine } from '../hosts/typed-lines.js';
-import type { Lab } from '../lab/lab.js';
+import { typeLine } from '../hosts/typed-lines.ts';
+import type { Lab } from '../lab/lab.ts';
 
 export interface Session {
   readonly channel: ConfirmChannel;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChannelModel } from 'amqplib';
-import { Sessions } from './sessions.js';
+import { Sessions } from './sessions.ts';
 
 export interface Broker {
   readonly address: string;

@@ -1,4 +1,4 @@
-import type { LabHost } from '../lab/lab-host.js';
+import type { LabHost } from '../lab/lab-host.ts';
 
 /** For 3.x: mirrors the classic queue on every node, and synchronises new mirrors automatically. */
 export async function mirrorOnAllNodes(host: LabHost, queue: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import type { ChannelModel } from 'amqplib';
-import type { Brokers } from './sessions.js';
-import { Sessions } from './sessions.js';
+import type { Brokers } from './sessions.ts';
+import { Sessions } from './sessions.ts';
 
 export interface Queue {
   readonly name: string;

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { until } from '../lab/until.js';
-import { Consumer } from './consumer.js';
-import { Publisher, type Queue } from './publisher.js';
-import type { Brokers } from './sessions.js';
+import { until } from '../lab/until.ts';
+import { Consumer } from './consumer.ts';
+import { Publisher, type Queue } from './publisher.ts';
+import type { Brokers } from './sessions.ts';
 
 export interface TrafficOptions extends Brokers {
   readonly queues: readonly Queue[];

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { expectCleanlyOn, killInEach, resume, upgradeTo, withKeptMessages } from './all-at-once.js';
-import { freshCluster } from './cluster-of-lab.js';
-import { expectDone } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
-import { expectWhole } from './whole-cluster.js';
+import { withLab } from '../lab/with-lab.ts';
+import { expectCleanlyOn, killInEach, resume, upgradeTo, withKeptMessages } from './all-at-once.ts';
+import { freshCluster } from './cluster-of-lab.ts';
+import { expectDone } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
+import { expectWhole } from './whole-cluster.ts';
 
 withLab('trixie', 'rolling-upgrade --all-at-once', (lab) => {
   test('another user finishes a run that was killed while all nodes were down', async ({ onTestFinished }) => {

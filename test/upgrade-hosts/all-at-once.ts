@@ -1,11 +1,11 @@
 import { expect } from 'vitest';
-import type { StateName } from '../../src/cluster/stored-runs/state-name.js';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { fillBacklog } from './backlog.js';
-import { installedOn } from './cluster-of-lab.js';
-import { toldBy, type UpgradeOperator } from './upgrade-operator.js';
+import type { StateName } from '../../src/cluster/stored-runs/state-name.ts';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { fillBacklog } from './backlog.ts';
+import { installedOn } from './cluster-of-lab.ts';
+import { toldBy, type UpgradeOperator } from './upgrade-operator.ts';
 
 export const upgradeTo = (version: string) => ['rolling-upgrade', '--all-at-once', '--to', version, '--yes'];
 export const resume = ['rolling-upgrade', 'resume', '--yes'];

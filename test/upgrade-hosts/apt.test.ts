@@ -1,19 +1,19 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { Unavailable } from '../../src/errors.js';
-import { nodeBroker } from '../../src/machines/broker/broker-service.js';
-import { aptPackages } from '../../src/machines/packages/apt.js';
-import type { Package, PackageManager } from '../../src/machines/packages/package-manager.js';
-import { detectPackageManager } from '../../src/machines/packages/package-systems.js';
-import type { Host } from '../../src/ssh/host.js';
-import type { JobState, Launcher } from '../../src/ssh/launcher.js';
-import { systemdLauncher } from '../../src/ssh/launcher.js';
-import { openHost } from '../../src/ssh/ssh-host.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../runner/tiers.js';
+import { Unavailable } from '../../src/errors.ts';
+import { nodeBroker } from '../../src/machines/broker/broker-service.ts';
+import { aptPackages } from '../../src/machines/packages/apt.ts';
+import type { Package, PackageManager } from '../../src/machines/packages/package-manager.ts';
+import { detectPackageManager } from '../../src/machines/packages/package-systems.ts';
+import type { Host } from '../../src/ssh/host.ts';
+import type { JobState, Launcher } from '../../src/ssh/launcher.ts';
+import { systemdLauncher } from '../../src/ssh/launcher.ts';
+import { openHost } from '../../src/ssh/ssh-host.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
 
 /**
  * One suite per apt behaviour: before version 3, apt keeps the file names of a file repository. That older apt also

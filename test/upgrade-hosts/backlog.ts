@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
 
 /**
  * Declares the queue `kept.TYPE` on this host for each type, and fills it with confirmed messages. The type `mirrored`

@@ -1,15 +1,15 @@
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../src/text/quote.js';
-import { programArgv } from '../helpers/program.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { closedPort, startBalancer } from '../hosts/balancer.js';
-import { localEnvironment, Operator } from '../hosts/operator.js';
-import { outputOf, toolSays } from '../hosts/states.js';
-import { tryRun } from '../lab/child-process.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { parseValid } from '../output/schemas.js';
+import { quoteWords } from '../../src/text/quote.ts';
+import { programArgv } from '../helpers/program.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { closedPort, startBalancer } from '../hosts/balancer.ts';
+import { localEnvironment, Operator } from '../hosts/operator.ts';
+import { outputOf, toolSays } from '../hosts/states.ts';
+import { tryRun } from '../lab/child-process.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { parseValid } from '../output/schemas.ts';
 
 withOwnLab({ suite: '3.13', hosts: 3, prefix: 'hoc' }, 'check-upgrade behind HAProxy, without SSH', (lab) => {
   test('blocks, and passes after its advice was followed', { timeout: 1_200_000 }, async ({ onTestFinished }) => {

@@ -1,8 +1,8 @@
-import { runningMembers } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { patchedPackages, presentPackages, versionIn } from '../lab/packages.js';
-import { bringRepositoryBack, publish } from '../lab/repository.js';
+import { runningMembers } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { patchedPackages, presentPackages, versionIn } from '../lab/packages.ts';
+import { bringRepositoryBack, publish } from '../lab/repository.ts';
 
 /** The versions of rabbitmq-server in the hosts' repository. */
 export interface Versions {

@@ -5,17 +5,17 @@
 // and choose the remaining stages with -t.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { typeAdvice, typeLine } from '../hosts/typed-lines.js';
-import { installMissing, labUnavailable } from '../lab/debian-packages.js';
-import { findLab, type Lab, upLab } from '../lab/lab.js';
-import { forkyVersion } from '../lab/packages.js';
-import { repackUnavailable } from '../lab/repacked.js';
-import { reportToStderr as report } from '../lab/report.js';
-import { until } from '../lab/until.js';
-import { besideHarmlessClients } from '../traffic/flow-clients.js';
-import { Applications } from './company/applications.js';
-import { buildCluster } from './company/cluster.js';
-import { gapLimit, migrationGapLimit } from './traffic-through.js';
+import { typeAdvice, typeLine } from '../hosts/typed-lines.ts';
+import { installMissing, labUnavailable } from '../lab/debian-packages.ts';
+import { findLab, type Lab, upLab } from '../lab/lab.ts';
+import { forkyVersion } from '../lab/packages.ts';
+import { repackUnavailable } from '../lab/repacked.ts';
+import { reportToStderr as report } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
+import { besideHarmlessClients } from '../traffic/flow-clients.ts';
+import { Applications } from './company/applications.ts';
+import { buildCluster } from './company/cluster.ts';
+import { gapLimit, migrationGapLimit } from './traffic-through.ts';
 
 const newest = await forkyVersion();
 /** orders.retry dead-letters a message each second, and stage 6 counts those that RabbitMQ drops. */

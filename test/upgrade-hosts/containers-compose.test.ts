@@ -1,9 +1,9 @@
 // Follows docs/compose.md on a real Docker Engine. The tests build on each other.
 import { expect, test } from 'vitest';
-import { documentedBlock } from '../hosts/documented-block.js';
-import { imageVersions, withContainerLab } from '../lab/container-lab.js';
-import { until } from '../lab/until.js';
-import { expectReplicas, labFile, repairAdvice, typed, withClient } from './pods.js';
+import { documentedBlock } from '../hosts/documented-block.ts';
+import { imageVersions, withContainerLab } from '../lab/container-lab.ts';
+import { until } from '../lab/until.ts';
+import { expectReplicas, labFile, repairAdvice, typed, withClient } from './pods.ts';
 
 const block = (part: string): string => documentedBlock('compose.md', part);
 

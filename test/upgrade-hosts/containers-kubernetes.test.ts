@@ -1,8 +1,8 @@
 // Follows docs/kubernetes.md on a real Kubernetes. The tests build on each other.
 import { expect, test } from 'vitest';
-import { imageVersions, withContainerLab } from '../lab/container-lab.js';
-import { until } from '../lab/until.js';
-import { awaitHealthy, block, expectReplicas, loseVolume, repairAdvice, typed, underTraffic } from './pods.js';
+import { imageVersions, withContainerLab } from '../lab/container-lab.ts';
+import { until } from '../lab/until.ts';
+import { awaitHealthy, block, expectReplicas, loseVolume, repairAdvice, typed, underTraffic } from './pods.ts';
 
 const machineWords = /\b(SSH|sudo|apt|systemd|systemctl|journalctl)\b/;
 

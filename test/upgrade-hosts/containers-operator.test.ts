@@ -1,9 +1,9 @@
 // Pods like those of the Cluster Operator have no root and a read-only file system. No operator runs.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { imageVersions, withContainerLab } from '../lab/container-lab.js';
-import { until } from '../lab/until.js';
-import { awaitHealthy, block, expectReplicas, labFile, loseVolume, repairAdvice, typed, underTraffic } from './pods.js';
+import { imageVersions, withContainerLab } from '../lab/container-lab.ts';
+import { until } from '../lab/until.ts';
+import { awaitHealthy, block, expectReplicas, labFile, loseVolume, repairAdvice, typed, underTraffic } from './pods.ts';
 
 withContainerLab('kubernetes', "pods like the operator's", (lab) => {
   const type = (lines: string) => typed(lab(), lines);

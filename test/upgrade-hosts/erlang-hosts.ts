@@ -1,9 +1,9 @@
 import { expect } from 'vitest';
-import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
-import type { Plan } from '../../src/runs/records/plan.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { shellOn } from './trial-node.js';
-import { toldBy, type UpgradeOperator } from './upgrade-operator.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.ts';
+import type { Plan } from '../../src/runs/records/plan.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { shellOn } from './trial-node.ts';
+import { toldBy, type UpgradeOperator } from './upgrade-operator.ts';
 
 /** Runs a `plan` command. `said` joins the messages of one level. */
 export async function planOf(operator: UpgradeOperator, command: string, ...options: readonly string[]) {

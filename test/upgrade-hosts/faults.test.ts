@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
-import { runningMembers } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { freshCluster, installedOn, putBack, startsOn, type Versions } from './cluster-of-lab.js';
-import { expectDone, pausedIn, runAndAct, runWithFault, touchesOf } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
-import { expectServing, expectWhole, makeWhole, usualLimit } from './whole-cluster.js';
+import { runningMembers } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { freshCluster, installedOn, putBack, startsOn, type Versions } from './cluster-of-lab.ts';
+import { expectDone, pausedIn, runAndAct, runWithFault, touchesOf } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
+import { expectServing, expectWhole, makeWhole, usualLimit } from './whole-cluster.ts';
 
 /** Faults during a run. In most tests only the relevant nodes have the old package. */
 withLab('trixie', 'faults in the middle of a run', (lab) => {

@@ -5,14 +5,14 @@
 // Each test is a stage. To continue after a failure, and to keep the transcript and the ledger, start the lab yourself
 // (npm run lab -- up 3.13 3 --prefix story), and choose the remaining stages with -t.
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { typeLine } from '../hosts/typed-lines.js';
-import { labUnavailable } from '../lab/debian-packages.js';
-import { findLab, type Lab, upLab } from '../lab/lab.js';
-import { forkyVersion } from '../lab/packages.js';
-import { repackUnavailable } from '../lab/repacked.js';
-import { reportToStderr as report } from '../lab/report.js';
-import { until } from '../lab/until.js';
-import { besideHarmlessClients } from '../traffic/flow-clients.js';
+import { typeLine } from '../hosts/typed-lines.ts';
+import { labUnavailable } from '../lab/debian-packages.ts';
+import { findLab, type Lab, upLab } from '../lab/lab.ts';
+import { forkyVersion } from '../lab/packages.ts';
+import { repackUnavailable } from '../lab/repacked.ts';
+import { reportToStderr as report } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
+import { besideHarmlessClients } from '../traffic/flow-clients.ts';
 import {
   Applications,
   companyFlows,
@@ -20,9 +20,9 @@ import {
   frameworkFlows,
   frameworkVhosts,
   lateFlows,
-} from './frameworks/applications.js';
-import { addFourthCompany, addVhosts, buildCluster } from './frameworks/cluster.js';
-import { acceptsDeadLetters, Operator } from './frameworks/operator.js';
+} from './frameworks/applications.ts';
+import { addFourthCompany, addVhosts, buildCluster } from './frameworks/cluster.ts';
+import { acceptsDeadLetters, Operator } from './frameworks/operator.ts';
 
 const newest = await forkyVersion();
 const lacking = labUnavailable() ?? repackUnavailable('3.13');

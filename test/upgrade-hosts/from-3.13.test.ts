@@ -1,19 +1,19 @@
 // The story of docs/upgrade-from-3.md. Apart from the upgrade itself, the operator types only printed commands.
 
 import { expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { Operator } from '../hosts/operator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { startTraffic } from '../traffic/traffic.js';
-import { expectServed, migrationGapLimit } from './traffic-through.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { Operator } from '../hosts/operator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { startTraffic } from '../traffic/traffic.ts';
+import { expectServed, migrationGapLimit } from './traffic-through.ts';
 
 const vhosts = ['/', 'shop'];
 const backlog = 500;

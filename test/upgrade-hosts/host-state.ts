@@ -1,7 +1,7 @@
-import { asAdministrator } from '../hosts/as-administrator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { installedOn, startsOn } from './cluster-of-lab.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { installedOn, startsOn } from './cluster-of-lab.ts';
 
 /** Returns the state that a run could change: packages, services, units and global parameters. */
 export async function stateOf(lab: Lab) {

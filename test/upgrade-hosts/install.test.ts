@@ -1,17 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { tagsOf } from '../../src/api/users.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { makeAuthority, makeCertificate } from '../lab/certificates.js';
-import { tryRun } from '../lab/child-process.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { patchedPackages, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { expectDone, isAt, pausedIn, runAndAct, runWithFault } from './run-with-fault.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import { tagsOf } from '../../src/api/users.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { makeAuthority, makeCertificate } from '../lab/certificates.ts';
+import { tryRun } from '../lab/child-process.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { patchedPackages, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { expectDone, isAt, pausedIn, runAndAct, runWithFault } from './run-with-fault.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 const installStates = ['host-names', 'install', 'configure', 'start'];
 const joinStates = ['gate', ...installStates, 'reset', 'join', 'start-app', 'await-rejoin'];

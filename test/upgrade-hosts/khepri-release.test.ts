@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { describeSshd } from '../hosts/sshd-of-hosts.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { freshCluster, startsOn, type Versions } from './cluster-of-lab.js';
-import { printShare } from './own-share.js';
-import { expectDone } from './run-with-fault.js';
-import { withTraffic } from './traffic-through.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { describeSshd } from '../hosts/sshd-of-hosts.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { freshCluster, startsOn, type Versions } from './cluster-of-lab.ts';
+import { printShare } from './own-share.ts';
+import { expectDone } from './run-with-fault.ts';
+import { withTraffic } from './traffic-through.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'forky', hosts: 3, prefix: 'uf' }, 'RabbitMQ 4.3.6', (lab) => {
   let operator: UpgradeOperator;

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { type MiddleNode, middleNode } from './middle-node.js';
-import { expectDone } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { type MiddleNode, middleNode } from './middle-node.ts';
+import { expectDone } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 /**
  * Kills one run in several states. matrix.ts tests each state alone, at both ends, on other versions and without SSH.

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { toolSays } from '../hosts/states.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { mirrorOnAllNodes } from '../traffic/mirror.js';
-import { expectCleanlyOn, firstHost, killInEach, resume, upgradeTo, withKeptMessages } from './all-at-once.js';
-import { freshCluster, installsOn, startsOn, type Versions } from './cluster-of-lab.js';
-import { expectDone } from './run-with-fault.js';
-import { withTraffic } from './traffic-through.js';
-import { hurryTrials } from './trial-node.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
-import { expectWhole } from './whole-cluster.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { toolSays } from '../hosts/states.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { mirrorOnAllNodes } from '../traffic/mirror.ts';
+import { expectCleanlyOn, firstHost, killInEach, resume, upgradeTo, withKeptMessages } from './all-at-once.ts';
+import { freshCluster, installsOn, startsOn, type Versions } from './cluster-of-lab.ts';
+import { expectDone } from './run-with-fault.ts';
+import { withTraffic } from './traffic-through.ts';
+import { hurryTrials } from './trial-node.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
+import { expectWhole } from './whole-cluster.ts';
 
 withOwnLab({ suite: 'bookworm', hosts: 3, prefix: 'fb' }, 'a full stop with a RAM node', (lab) => {
   let operator: UpgradeOperator;

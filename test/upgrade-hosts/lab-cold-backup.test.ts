@@ -3,17 +3,17 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { killColdBackup } from '../hosts/kills.js';
-import { outputOf, runningMembers } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.js';
-import { withLab } from '../lab/with-lab.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { expectDone, runAndAct } from './run-with-fault.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
-import { expectWhole } from './whole-cluster.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { killColdBackup } from '../hosts/kills.ts';
+import { outputOf, runningMembers } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { printInLoginShells, quietLoginShells } from '../lab/printing-shell.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { expectDone, runAndAct } from './run-with-fault.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
+import { expectWhole } from './whole-cluster.ts';
 
 /** Backs up a cluster's data one node at a time while it serves, and restores the data while it is stopped. */
 withLab('trixie', 'a cold backup', (lab) => coldBackup(lab, false));

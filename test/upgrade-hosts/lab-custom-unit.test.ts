@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { outputOf } from '../hosts/states.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { firstHost, killInEach, withKeptMessages } from './all-at-once.js';
-import { freshCluster, installedOn, type Versions } from './cluster-of-lab.js';
-import { expectDone, pausedIn } from './run-with-fault.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import { outputOf } from '../hosts/states.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { firstHost, killInEach, withKeptMessages } from './all-at-once.ts';
+import { freshCluster, installedOn, type Versions } from './cluster-of-lab.ts';
+import { expectDone, pausedIn } from './run-with-fault.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 const useOwnUnit = `
 cp /usr/lib/systemd/system/rabbitmq-server.service /etc/systemd/system/mq.service

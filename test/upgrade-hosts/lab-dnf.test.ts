@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { installVersionlock, scriptletLog, switchToDnf } from '../lab/rpm-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { startsOn } from './cluster-of-lab.js';
-import { expectDone, pausedIn } from './run-with-fault.js';
-import { hurryTrials, shellOn } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { installVersionlock, scriptletLog, switchToDnf } from '../lab/rpm-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { startsOn } from './cluster-of-lab.ts';
+import { expectDone, pausedIn } from './run-with-fault.ts';
+import { hurryTrials, shellOn } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'trixie', hosts: 1, prefix: 'dnf' }, 'an upgrade with dnf', (lab) => {
   let host: LabHost;

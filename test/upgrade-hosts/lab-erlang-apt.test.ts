@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { erlangPackages, repackedPackages } from '../lab/repacked.js';
-import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { fillBacklog } from './backlog.js';
-import { abortUpgrade, expectRunning, planOf, startingOnlyOn, trialOn } from './erlang-hosts.js';
-import { expectDone, pausedIn, runAndAct } from './run-with-fault.js';
-import { hurryTrials, shellOn } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { erlangPackages, repackedPackages } from '../lab/repacked.ts';
+import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { fillBacklog } from './backlog.ts';
+import { abortUpgrade, expectRunning, planOf, startingOnlyOn, trialOn } from './erlang-hosts.ts';
+import { expectDone, pausedIn, runAndAct } from './run-with-fault.ts';
+import { hurryTrials, shellOn } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 // The tests build on each other. Like Team RabbitMQ's, the repository offers several releases of Erlang at once.
 withOwnLab({ suite: '3.12', hosts: 2, prefix: 'era', bare: true }, 'Erlang with apt', (lab) => {

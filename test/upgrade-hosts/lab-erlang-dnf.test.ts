@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { installVersionlock, scriptletLog, switchErlangToDnf, switchToDnf } from '../lab/rpm-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { abortUpgrade, expectRunning, planOf, startingOnlyOn, trialOn } from './erlang-hosts.js';
-import { expectDone, pausedIn } from './run-with-fault.js';
-import { hurryTrials, shellOn } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { installVersionlock, scriptletLog, switchErlangToDnf, switchToDnf } from '../lab/rpm-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { abortUpgrade, expectRunning, planOf, startingOnlyOn, trialOn } from './erlang-hosts.ts';
+import { expectDone, pausedIn } from './run-with-fault.ts';
+import { hurryTrials, shellOn } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 // The tests build on each other. RabbitMQ 4.1 starts on Erlang 26.0, but supports only 26.2 and 27.
 withOwnLab({ suite: '4.1', hosts: 1, prefix: 'erd' }, 'Erlang with dnf', (lab) => {

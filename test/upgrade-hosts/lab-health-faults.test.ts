@@ -1,17 +1,17 @@
 import { connect } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { clusterOfTwo } from '../hosts/cluster-of-two.js';
-import { type Found, healthRunner, summarize } from '../hosts/health-asked.js';
-import { addLateFlag, listenWithCertificate, reportVersion, signalBroker } from '../hosts/health-faults.js';
-import { managementPlugin } from '../hosts/management-port.js';
-import type { Operator } from '../hosts/operator.js';
-import { onSmallDisk } from '../hosts/small-disk.js';
-import { outputOf, toolSays } from '../hosts/states.js';
-import { closePort, openPorts } from '../lab/firewall.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
+import { clusterOfTwo } from '../hosts/cluster-of-two.ts';
+import { type Found, healthRunner, summarize } from '../hosts/health-asked.ts';
+import { addLateFlag, listenWithCertificate, reportVersion, signalBroker } from '../hosts/health-faults.ts';
+import { managementPlugin } from '../hosts/management-port.ts';
+import type { Operator } from '../hosts/operator.ts';
+import { onSmallDisk } from '../hosts/small-disk.ts';
+import { outputOf, toolSays } from '../hosts/states.ts';
+import { closePort, openPorts } from '../lab/firewall.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
 
 withLab('trixie', 'health with faults in nodes and machines', (lab: () => Lab) => {
   let first: LabHost;

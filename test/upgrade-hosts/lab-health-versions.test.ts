@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { clusterOfTwo } from '../hosts/cluster-of-two.js';
-import { healthRunner, summarize } from '../hosts/health-asked.js';
-import type { Operator } from '../hosts/operator.js';
-import { toolSays } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { clusterOfTwo } from '../hosts/cluster-of-two.ts';
+import { healthRunner, summarize } from '../hosts/health-asked.ts';
+import type { Operator } from '../hosts/operator.ts';
+import { toolSays } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
 
 /** Version-specific findings: mirrored queues up to 3.13, and Khepri as the only store since 4.2. */
 for (const [suite, release] of [

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
+import { packagesOf, presentPackages, versionIn } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
 
 withOwnLab({ suite: 'bullseye', hosts: 1, prefix: 'ul' }, 'a repository with the next Debian release', (lab) => {
   test('upgrades RabbitMQ on a host and downgrades it again, without a network', async () => {

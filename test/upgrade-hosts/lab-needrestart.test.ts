@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { needrestartPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { startsOn } from './cluster-of-lab.js';
-import { expectDone } from './run-with-fault.js';
-import { shellOn } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { needrestartPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { startsOn } from './cluster-of-lab.ts';
+import { expectDone } from './run-with-fault.ts';
+import { shellOn } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'trixie', hosts: 1, prefix: 'nr' }, "a machine with Debian's needrestart", (lab) => {
   let host: LabHost;

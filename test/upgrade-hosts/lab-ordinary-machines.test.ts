@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { firstHost, killInEach, withKeptMessages } from './all-at-once.js';
-import { abortUpgrade, expectRunning } from './erlang-hosts.js';
-import { pausedIn } from './run-with-fault.js';
-import { shellOn } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { firstHost, killInEach, withKeptMessages } from './all-at-once.ts';
+import { abortUpgrade, expectRunning } from './erlang-hosts.ts';
+import { pausedIn } from './run-with-fault.ts';
+import { shellOn } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 // The tests build on each other.
 withOwnLab({ suite: '3.13', hosts: 2, prefix: 'ma' }, 'a node with moved data and a long boot', (lab) => {

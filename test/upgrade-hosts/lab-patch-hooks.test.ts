@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import RollingRestart from '../../src/commands/rolling-restart.js';
-import { installVersionlock, switchToDnf } from '../lab/rpm-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { firstHost } from './all-at-once.js';
-import { publishVersions } from './cluster-of-lab.js';
-import { expectDone, pausedIn } from './run-with-fault.js';
-import { shellOn } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import RollingRestart from '../../src/commands/rolling-restart.ts';
+import { installVersionlock, switchToDnf } from '../lab/rpm-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { firstHost } from './all-at-once.ts';
+import { publishVersions } from './cluster-of-lab.ts';
+import { expectDone, pausedIn } from './run-with-fault.ts';
+import { shellOn } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'trixie', hosts: 1, prefix: 'map' }, 'hooks that patch a machine', (lab) => {
   let operator: UpgradeOperator;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
-import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.js';
-import { withLab } from '../lab/with-lab.js';
+import { packagesOf, patchedPackages, presentPackages } from '../lab/packages.ts';
+import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.ts';
+import { withLab } from '../lab/with-lab.ts';
 
 withLab('trixie', 'a repository of the hosts', (lab) => {
   const apt = (...argv: string[]) => lab().hosts[0]?.run(['apt-get', '--yes', '-q', ...argv]);

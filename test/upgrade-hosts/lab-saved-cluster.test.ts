@@ -1,9 +1,9 @@
 import { type ConfirmChannel, connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { runningMembers } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import { saveCluster } from '../lab/saved-cluster.js';
-import { withLab } from '../lab/with-lab.js';
+import { runningMembers } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import { saveCluster } from '../lab/saved-cluster.ts';
+import { withLab } from '../lab/with-lab.ts';
 
 withLab('trixie', 'a saved cluster', (lab) => {
   test('restores members, files and messages, even on powered-off or partitioned hosts', async () => {

@@ -1,15 +1,15 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { removeSecondBroker, second, secondPorts, startSecondBroker } from '../lab/second-broker.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { expectCleanlyOn, firstHost, killInEach, resume, upgradeTo, withKeptMessages } from './all-at-once.js';
-import { freshCluster, installsOn } from './cluster-of-lab.js';
-import { expectDone } from './run-with-fault.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import type { Lab } from '../lab/lab.ts';
+import { packagesOf, presentPackages, versionIn } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { removeSecondBroker, second, secondPorts, startSecondBroker } from '../lab/second-broker.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { expectCleanlyOn, firstHost, killInEach, resume, upgradeTo, withKeptMessages } from './all-at-once.ts';
+import { freshCluster, installsOn } from './cluster-of-lab.ts';
+import { expectDone } from './run-with-fault.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'forky', hosts: 1, prefix: 'ff' }, 'two services with Khepri', (lab) => sharedPackage(lab, true));
 withOwnLab(

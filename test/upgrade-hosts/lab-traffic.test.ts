@@ -1,8 +1,8 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import { withLab } from '../lab/with-lab.js';
-import { startTraffic } from '../traffic/traffic.js';
+import { withLab } from '../lab/with-lab.ts';
+import { startTraffic } from '../traffic/traffic.ts';
 
 withLab('trixie', 'traffic', (lab) => {
   test('continues while brokers die or stop, and reports missing messages', async () => {

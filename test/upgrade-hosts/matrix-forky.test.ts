@@ -1,3 +1,3 @@
-import { describeMatrix } from './matrix.js';
+import { describeMatrix } from './matrix.ts';
 
 describeMatrix('forky');

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, test } from 'vitest';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { type MiddleNode, middleNode, statesWithoutMirrors } from './middle-node.js';
-import { expectDone, runAndAct } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { type MiddleNode, middleNode, statesWithoutMirrors } from './middle-node.ts';
+import { expectDone, runAndAct } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 /**
  * Tests each state of the middle node with a kill at its start, a kill at its end, and a lost SSH connection. Each

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { nodeStates } from '../../src/cluster/stored-runs/state-name.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { mirrorOnAllNodes } from '../traffic/mirror.js';
-import { fillBacklog } from './backlog.js';
-import { freshCluster, putBack, type Versions } from './cluster-of-lab.js';
-import { isAt, type Moment, touchesOf } from './run-with-fault.js';
-import { type Running, UpgradeOperator } from './upgrade-operator.js';
+import { nodeStates } from '../../src/cluster/stored-runs/state-name.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { mirrorOnAllNodes } from '../traffic/mirror.ts';
+import { fillBacklog } from './backlog.ts';
+import { freshCluster, putBack, type Versions } from './cluster-of-lab.ts';
+import { isAt, type Moment, touchesOf } from './run-with-fault.ts';
+import { type Running, UpgradeOperator } from './upgrade-operator.ts';
 
 /** The states of a node's turn in a run with hooks, a backup and a soak, in a cluster without mirrored queues. */
 export const statesWithoutMirrors: readonly string[] = nodeStates.filter(

@@ -1,13 +1,13 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import { describeMigration } from '../hosts/migration/scenarios.js';
-import { bodies, enablePlugins, numbers, Scene } from '../hosts/migration/scene.js';
-import { Traffic } from '../hosts/migration/traffic.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { freshCluster } from './cluster-of-lab.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import { describeMigration } from '../hosts/migration/scenarios.ts';
+import { bodies, enablePlugins, numbers, Scene } from '../hosts/migration/scene.ts';
+import { Traffic } from '../hosts/migration/traffic.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { packagesOf, presentPackages, versionIn } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { freshCluster } from './cluster-of-lab.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'mg' }, 'migrate-queues on three nodes', (lab) => {
   beforeAll(async () => {

@@ -1,16 +1,16 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { describeSshd } from '../hosts/sshd-of-hosts.js';
-import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { freshCluster, installedOn } from './cluster-of-lab.js';
-import { stateOf } from './host-state.js';
-import { printShare } from './own-share.js';
-import { expectDone } from './run-with-fault.js';
-import { withTraffic } from './traffic-through.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { describeSshd } from '../hosts/sshd-of-hosts.ts';
+import { packagesOf, presentPackages, versionIn } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { freshCluster, installedOn } from './cluster-of-lab.ts';
+import { stateOf } from './host-state.ts';
+import { printShare } from './own-share.ts';
+import { expectDone } from './run-with-fault.ts';
+import { withTraffic } from './traffic-through.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: 'bullseye', hosts: 3, prefix: 'ub' }, 'RabbitMQ 3.8.9', (lab) => {
   let operator: UpgradeOperator;

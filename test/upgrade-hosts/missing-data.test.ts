@@ -2,20 +2,20 @@
 
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
-import { shardName } from '../../src/queues/shards.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { Operator } from '../hosts/operator.js';
-import { declareOnlyOn, disableStatistics, fill, messagesOf, verdictsIn } from '../hosts/plan-data.js';
-import { ensureAlone, ensureCluster, members, toolSays } from '../hosts/states.js';
-import { lastHosts } from '../hosts/two-hosts.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { firstHost, killInEach, resume, upgradeTo } from './all-at-once.js';
-import { publishVersions } from './cluster-of-lab.js';
-import { expectDone } from './run-with-fault.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.ts';
+import { shardName } from '../../src/queues/shards.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { Operator } from '../hosts/operator.ts';
+import { declareOnlyOn, disableStatistics, fill, messagesOf, verdictsIn } from '../hosts/plan-data.ts';
+import { ensureAlone, ensureCluster, members, toolSays } from '../hosts/states.ts';
+import { lastHosts } from '../hosts/two-hosts.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { firstHost, killInEach, resume, upgradeTo } from './all-at-once.ts';
+import { publishVersions } from './cluster-of-lab.ts';
+import { expectDone } from './run-with-fault.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 withLab('trixie', 'operations with missing or old data', (lab) => {
   let spare: LabHost;

@@ -1,16 +1,16 @@
 import { type Channel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { toolSays } from '../hosts/states.js';
-import { typeLine } from '../hosts/typed-lines.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { startApplication } from '../traffic/application.js';
-import { expectDone, runWithFault } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { toolSays } from '../hosts/states.ts';
+import { typeLine } from '../hosts/typed-lines.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { startApplication } from '../traffic/application.ts';
+import { expectDone, runWithFault } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withOwnLab({ suite: '3.13', hosts: 3, prefix: 'mixed' }, 'clients of 4.2.5 while 3.13.7 answers', (lab) => {
   let [answering, home, upgraded] = [] as unknown as [LabHost, LabHost, LabHost];

@@ -2,11 +2,11 @@
 //
 // To keep the transcript and the ledger, start the labs yourself (npm run lab -- up 3.13 1 --prefix fwb, and forky with fwg).
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { typeLine } from '../hosts/typed-lines.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { reportToStderr as report } from '../lab/report.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
+import { typeLine } from '../hosts/typed-lines.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { reportToStderr as report } from '../lab/report.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
 import {
   Applications,
   companyFlows,
@@ -14,9 +14,9 @@ import {
   frameworkFlows,
   frameworkVhosts,
   lateFlows,
-} from './frameworks/applications.js';
-import { addCompany, addFourthCompany, addVhosts, declareLinks, enableLinkPlugins } from './frameworks/cluster.js';
-import { type Colour, gatewayOf, Mover } from './frameworks/mover.js';
+} from './frameworks/applications.ts';
+import { addCompany, addFourthCompany, addVhosts, declareLinks, enableLinkPlugins } from './frameworks/cluster.ts';
+import { type Colour, gatewayOf, Mover } from './frameworks/mover.ts';
 
 /** The virtual host of each flow that does not begin with its name. */
 const homes: Record<string, RegExp> = {

@@ -2,17 +2,17 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Operator } from '../hosts/operator.js';
-import { members, outputOf, runningMembers, toolSays } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { newestSuite, repackUnavailable } from '../lab/repacked.js';
-import { publish } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { expectDone } from './run-with-fault.js';
-import { withTraffic } from './traffic-through.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { Operator } from '../hosts/operator.ts';
+import { members, outputOf, runningMembers, toolSays } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { newestSuite, repackUnavailable } from '../lab/repacked.ts';
+import { publish } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { expectDone } from './run-with-fault.ts';
+import { withTraffic } from './traffic-through.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 // Each test continues from the state that the previous one left.
 describe.skipIf(repackUnavailable(newestSuite))('the newest release of RABBITCTL_GENERIC_UNIX', () => {

@@ -1,17 +1,17 @@
 // The operator upgrades one node per run, and types what rabbitctl advises in between.
 
 import { expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { Operator } from '../hosts/operator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { withTraffic } from './traffic-through.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { Operator } from '../hosts/operator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { withTraffic } from './traffic-through.ts';
 
 const backlog = 500;
 

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { toolSays } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { packagesOf, presentPackages, versionIn } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { type SavedCluster, saveCluster } from '../lab/saved-cluster.js';
-import { withLab } from '../lab/with-lab.js';
-import { freshCluster, installedOn, type Versions } from './cluster-of-lab.js';
-import { withTraffic } from './traffic-through.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
-import { expectServing } from './whole-cluster.js';
+import { toolSays } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { packagesOf, presentPackages, versionIn } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { type SavedCluster, saveCluster } from '../lab/saved-cluster.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { freshCluster, installedOn, type Versions } from './cluster-of-lab.ts';
+import { withTraffic } from './traffic-through.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
+import { expectServing } from './whole-cluster.ts';
 
 /** 4.0.5 → 4.3.6 is an unsupported upgrade: the new broker changes the node's data, and then does not boot. */
 withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {

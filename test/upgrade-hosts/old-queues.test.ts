@@ -1,14 +1,14 @@
 // rabbitmq_4.0.0 ruins a quorum queue that has kept the machine version of 3.13.
 import { expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { Operator } from '../hosts/operator.js';
-import { outputOf } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { Operator } from '../hosts/operator.ts';
+import { outputOf } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
 
 const shrunk = Array.from({ length: 20 }, (_, index) => `shrunk-${index}`);
 const watched = ['shrunk-0', 'dead', 'dead-then-shrunk'];

@@ -1,3 +1,3 @@
-import { describeOperations } from './operations.js';
+import { describeOperations } from './operations.ts';
 
 describeOperations('4.2', '4.2.5', 'otw');

@@ -1,3 +1,3 @@
-import { describeOperations } from './operations.js';
+import { describeOperations } from './operations.ts';
 
 describeOperations('bookworm', '3.10.8');

@@ -1,3 +1,3 @@
-import { describeOperations } from './operations.js';
+import { describeOperations } from './operations.ts';
 
 describeOperations('bullseye', '3.8.9');

@@ -1,3 +1,3 @@
-import { describeOperations } from './operations.js';
+import { describeOperations } from './operations.ts';
 
 describeOperations('forky', '4.3.6');

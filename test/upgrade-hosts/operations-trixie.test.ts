@@ -1,3 +1,3 @@
-import { describeOperations } from './operations.js';
+import { describeOperations } from './operations.ts';
 
 describeOperations('trixie', '4.0.5');

@@ -1,17 +1,17 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { members, runningMembers, toolSays } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { printInLoginShells } from '../lab/printing-shell.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { declareAndPublish } from '../traffic/declare-again.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { expectDone, runAndAct } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { members, runningMembers, toolSays } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { printInLoginShells } from '../lab/printing-shell.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { declareAndPublish } from '../traffic/declare-again.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { expectDone, runAndAct } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 /**
  * Tests one release on four hosts: creates a cluster, replaces a running and a dead node, removes a node, then stops

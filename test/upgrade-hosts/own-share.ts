@@ -1,4 +1,4 @@
-import type { RunEvent } from '../../src/runs/records/event.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
 
 /**
  * Prints rabbitctl's share of a run's duration. The rest is spent waiting for nodes to stop, install, start and catch

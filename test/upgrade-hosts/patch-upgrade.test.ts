@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../lab/lab-host.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { declareAndPublish } from '../traffic/declare-again.js';
-import { startTraffic } from '../traffic/traffic.js';
-import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.js';
-import { printShare } from './own-share.js';
-import { withTraffic } from './traffic-through.js';
-import { hurryTrials } from './trial-node.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { declareAndPublish } from '../traffic/declare-again.ts';
+import { startTraffic } from '../traffic/traffic.ts';
+import { freshCluster, installedOn, startsOn, type Versions } from './cluster-of-lab.ts';
+import { printShare } from './own-share.ts';
+import { withTraffic } from './traffic-through.ts';
+import { hurryTrials } from './trial-node.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 withLab('trixie', 'a rolling upgrade within a series', (lab) => {
   let operator: UpgradeOperator;

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { documentedBlock } from '../hosts/documented-block.js';
-import { outputOf } from '../hosts/states.js';
-import type { ContainerLab } from '../lab/container-lab.js';
-import { until } from '../lab/until.js';
+import { documentedBlock } from '../hosts/documented-block.ts';
+import { outputOf } from '../hosts/states.ts';
+import type { ContainerLab } from '../lab/container-lab.ts';
+import { until } from '../lab/until.ts';
 
 export const block = (part: string): string => documentedBlock('kubernetes.md', part);
 

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
+import { run } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
 
 /** A line of the ledger, in which the programs note what was confirmed and what they got. `t` is in seconds. */
 export interface Entry {

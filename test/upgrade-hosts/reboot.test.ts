@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Operator } from '../hosts/operator.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { shellOn } from './trial-node.js';
+import { Operator } from '../hosts/operator.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { shellOn } from './trial-node.ts';
 
 withOwnLab({ suite: 'trixie', hosts: 1, prefix: 'rb' }, 'rolling-restart of one machine', (lab) => {
   test('runs the hook under a hold, replaces rabbitmq.conf and reboots', async ({ onTestFinished }) => {

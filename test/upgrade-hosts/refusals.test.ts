@@ -1,17 +1,17 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { runningMembers, toolSays } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../lab/packages.js';
-import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { freshCluster, putBack, type Versions } from './cluster-of-lab.js';
-import { stateOf } from './host-state.js';
-import { pausedIn, runAndAct } from './run-with-fault.js';
-import { type Ran, UpgradeOperator } from './upgrade-operator.js';
-import { expectWhole, makeWhole } from './whole-cluster.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { runningMembers, toolSays } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { forkyVersion, packagesOf, patchedPackages, presentPackages } from '../lab/packages.ts';
+import { bringRepositoryBack, publish, takeRepositoryDown } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { freshCluster, putBack, type Versions } from './cluster-of-lab.ts';
+import { stateOf } from './host-state.ts';
+import { pausedIn, runAndAct } from './run-with-fault.ts';
+import { type Ran, UpgradeOperator } from './upgrade-operator.ts';
+import { expectWhole, makeWhole } from './whole-cluster.ts';
 
 /** A refused run must leave the hosts and the cluster unchanged. */
 withLab('trixie', 'a run that is refused', (lab) => {

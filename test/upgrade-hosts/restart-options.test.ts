@@ -2,17 +2,17 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { patchedPackages, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { installedOn, startsOn } from './cluster-of-lab.js';
-import { gapLimit, withTraffic } from './traffic-through.js';
-import { hurryTrials, shellOn } from './trial-node.js';
-import { type Ran, type Running, toldBy, UpgradeOperator } from './upgrade-operator.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { patchedPackages, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { installedOn, startsOn } from './cluster-of-lab.ts';
+import { gapLimit, withTraffic } from './traffic-through.ts';
+import { hurryTrials, shellOn } from './trial-node.ts';
+import { type Ran, type Running, toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 const secret = 'Zebra-4711-xylophone';
 const target = '/etc/rabbitmq/conf.d/50-limits.conf';

@@ -1,9 +1,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { expect } from 'vitest';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { installedOn, installsOn, startsOn } from './cluster-of-lab.js';
-import type { Ran, UpgradeOperator } from './upgrade-operator.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { installedOn, installsOn, startsOn } from './cluster-of-lab.ts';
+import type { Ran, UpgradeOperator } from './upgrade-operator.ts';
 
 /** An event of a run. Without `host`, it matches the event of any node. */
 export interface Moment {

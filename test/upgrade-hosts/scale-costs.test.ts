@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { declareQueues } from '../hosts/scale/declare-queues.js';
-import { Meter, type Metered } from '../hosts/scale/meter.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { declareQueues } from '../hosts/scale/declare-queues.ts';
+import { Meter, type Metered } from '../hosts/scale/meter.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
 
 const vhost = 'shop/ü "1"';
 const suite = process.env.RABBITCTL_SUITE ?? 'trixie';

@@ -1,16 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ChannelModel, connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import type { Queue } from '../../src/api/queues.js';
-import { mapSideBySide } from '../../src/async/side-by-side.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { declareQueues } from '../hosts/scale/declare-queues.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { withTraffic } from './traffic-through.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import type { Queue } from '../../src/api/queues.ts';
+import { mapSideBySide } from '../../src/async/side-by-side.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { declareQueues } from '../hosts/scale/declare-queues.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { withTraffic } from './traffic-through.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 const [classic, quorum, connections] = [2000, 200, 1000];
 
@@ -54,7 +54,11 @@ class IdleClients {
   #attempts = 0;
   #isWanted = true;
 
-  constructor(readonly lab: Lab) {}
+  readonly lab: Lab;
+
+  constructor(lab: Lab) {
+    this.lab = lab;
+  }
 
   async add(): Promise<void> {
     while (this.#isWanted) {

@@ -4,16 +4,16 @@
 // To keep the transcript and the ledger, start the lab yourself: npm run lab -- up 3.13 3 --prefix co
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { typeLine } from '../hosts/typed-lines.js';
-import { installMissing, installWithoutStarting, labUnavailable } from '../lab/debian-packages.js';
-import { findLab, type Lab, upLab } from '../lab/lab.js';
-import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.js';
-import { repackUnavailable } from '../lab/repacked.js';
-import { reportToStderr as report } from '../lab/report.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { besideHarmlessClients } from '../traffic/flow-clients.js';
-import { Applications } from './second-company/applications.js';
+import { typeLine } from '../hosts/typed-lines.ts';
+import { installMissing, installWithoutStarting, labUnavailable } from '../lab/debian-packages.ts';
+import { findLab, type Lab, upLab } from '../lab/lab.ts';
+import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.ts';
+import { repackUnavailable } from '../lab/repacked.ts';
+import { reportToStderr as report } from '../lab/report.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { besideHarmlessClients } from '../traffic/flow-clients.ts';
+import { Applications } from './second-company/applications.ts';
 
 const newest = await forkyVersion();
 const lacking = labUnavailable() ?? repackUnavailable('3.13');

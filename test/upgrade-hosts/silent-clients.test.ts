@@ -2,9 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Outage } from '../../src/runs/records/outages.js';
-import { typeLine } from '../hosts/typed-lines.js';
-import { withLab } from '../lab/with-lab.js';
+import type { Outage } from '../../src/runs/records/outages.ts';
+import { typeLine } from '../hosts/typed-lines.ts';
+import { withLab } from '../lab/with-lab.ts';
 import {
   consuming,
   declare,
@@ -14,7 +14,7 @@ import {
   publishing,
   type Session,
   startHarmlessClients,
-} from '../traffic/flow-clients.js';
+} from '../traffic/flow-clients.ts';
 
 interface Report {
   overrides: { override: string; message: string }[];

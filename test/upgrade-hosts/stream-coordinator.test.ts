@@ -1,15 +1,15 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { lineWithWords } from '../hosts/advice/advised-line.js';
-import { toolSays } from '../hosts/states.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { declareAndPublish } from '../traffic/declare-again.js';
-import { countMessages } from '../traffic/messages-kept.js';
-import { expectDone, pausedIn } from './run-with-fault.js';
-import { UpgradeOperator } from './upgrade-operator.js';
+import { lineWithWords } from '../hosts/advice/advised-line.ts';
+import { toolSays } from '../hosts/states.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { declareAndPublish } from '../traffic/declare-again.ts';
+import { countMessages } from '../traffic/messages-kept.ts';
+import { expectDone, pausedIn } from './run-with-fault.ts';
+import { UpgradeOperator } from './upgrade-operator.ts';
 
 const question = '{ok, Members, _} = ra:members({local, {rabbit_stream_coordinator, node()}}), Members.';
 

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
-import type { Lab } from '../lab/lab.js';
-import { mirrorOnAllNodes } from '../traffic/mirror.js';
-import { type QueueReport, startTraffic } from '../traffic/traffic.js';
+import type { Lab } from '../lab/lab.ts';
+import { mirrorOnAllNodes } from '../traffic/mirror.ts';
+import { type QueueReport, startTraffic } from '../traffic/traffic.ts';
 
 /** The longest gap between two confirms that a cluster in service may have, in ms. An upgrade usually causes under 1 s. */
 export const gapLimit = 30_000;

@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
-import type { StoredVerdict } from '../../src/checks/preflight/verdict.js';
-import type { Operator } from '../hosts/operator.js';
-import { installMissing } from '../lab/debian-packages.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { namespaceOf } from '../lab/network.js';
-import { packagesOf, patchedPackages, presentPackages, versionIn } from '../lab/packages.js';
-import { reportToStderr } from '../lab/report.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
+import type { StoredVerdict } from '../../src/checks/preflight/verdict.ts';
+import type { Operator } from '../hosts/operator.ts';
+import { installMissing } from '../lab/debian-packages.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { namespaceOf } from '../lab/network.ts';
+import { packagesOf, patchedPackages, presentPackages, versionIn } from '../lab/packages.ts';
+import { reportToStderr } from '../lab/report.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
 
 /** Gives the hosts of a trixie lab a repository with forky's RabbitMQ, and returns that package's version. */
 export async function offerLaterRelease(lab: Lab): Promise<string> {

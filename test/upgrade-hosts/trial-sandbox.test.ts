@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { Operator } from '../hosts/operator.js';
-import { ensureAlone } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { parseValid } from '../output/schemas.js';
-import { startsOn } from './cluster-of-lab.js';
-import { hurryTrials, shellOn } from './trial-node.js';
+import { Operator } from '../hosts/operator.ts';
+import { ensureAlone } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { parseValid } from '../output/schemas.ts';
+import { startsOn } from './cluster-of-lab.ts';
+import { hurryTrials, shellOn } from './trial-node.ts';
 
 withLab('trixie', 'the sandbox of a trial', (lab) => {
   let host: LabHost;

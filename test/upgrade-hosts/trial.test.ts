@@ -1,14 +1,14 @@
 import { once } from 'node:events';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { Operator } from '../hosts/operator.js';
-import { toolSays } from '../hosts/states.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { presentPackages, versionIn } from '../lab/packages.js';
-import { until } from '../lab/until.js';
-import { withLab } from '../lab/with-lab.js';
-import { runsTier } from '../runner/tiers.js';
-import { putBack, startsOn } from './cluster-of-lab.js';
-import { hurryTrials, offerLaterRelease, packetsLeaving, planTrial, shellOn, tracesOn } from './trial-node.js';
+import { Operator } from '../hosts/operator.ts';
+import { toolSays } from '../hosts/states.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { presentPackages, versionIn } from '../lab/packages.ts';
+import { until } from '../lab/until.ts';
+import { withLab } from '../lab/with-lab.ts';
+import { runsTier } from '../runner/tiers.ts';
+import { putBack, startsOn } from './cluster-of-lab.ts';
+import { hurryTrials, offerLaterRelease, packetsLeaving, planTrial, shellOn, tracesOn } from './trial-node.ts';
 
 withLab('trixie', 'a trial boot', (lab) => {
   let host: LabHost;

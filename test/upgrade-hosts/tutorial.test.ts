@@ -2,14 +2,14 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../src/text/quote.js';
-import { programArgv } from '../helpers/program.js';
-import { localEnvironment } from '../hosts/operator.js';
-import { run, tryRun } from '../lab/child-process.js';
-import type { Lab } from '../lab/lab.js';
-import { patchedPackages, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
+import { quoteWords } from '../../src/text/quote.ts';
+import { programArgv } from '../helpers/program.ts';
+import { localEnvironment } from '../hosts/operator.ts';
+import { run, tryRun } from '../lab/child-process.ts';
+import type { Lab } from '../lab/lab.ts';
+import { patchedPackages, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
 
 withOwnLab({ suite: 'trixie', hosts: 3, prefix: 'tut', bare: true }, 'docs/tutorial.md', (lab) => {
   test('leads from three bare machines to an upgraded, monitored cluster', { timeout: 2_400_000 }, async ({

@@ -2,13 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import { programArgv } from '../helpers/program.js';
-import { writeConfig } from '../hosts/config-file.js';
-import { localEnvironment } from '../hosts/operator.js';
-import type { Lab } from '../lab/lab.js';
-import { until } from '../lab/until.js';
-import { runsTier } from '../runner/tiers.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import { programArgv } from '../helpers/program.ts';
+import { writeConfig } from '../hosts/config-file.ts';
+import { localEnvironment } from '../hosts/operator.ts';
+import type { Lab } from '../lab/lab.ts';
+import { until } from '../lab/until.ts';
+import { runsTier } from '../runner/tiers.ts';
 
 export interface Ran {
   readonly code: number;
@@ -42,7 +42,7 @@ export class UpgradeOperator {
       const ran = await ended;
       // Only the sweeps validate each answer against the `-o json` schema, because loading the commands takes seconds.
       if (runsTier('all') && ran.stdout !== '')
-        await (await import('../output/schemas.js')).expectRegularOutput(argv, ran.stdout, ran.code);
+        await (await import('../output/schemas.ts')).expectRegularOutput(argv, ran.stdout, ran.code);
       return ran;
     } finally {
       clearTimeout(tooLate);

@@ -1,20 +1,20 @@
 // The way of docs/upgrade.md: from 3.12.13 with mirrored queues to 4.3.
 
 import { expect, test } from 'vitest';
-import type { RunEvent } from '../../src/runs/records/event.js';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import { Operator } from '../hosts/operator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { rabbitVersionAt } from '../lab/management.js';
-import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.js';
-import { publish } from '../lab/repository.js';
-import { until } from '../lab/until.js';
-import { withOwnLab } from '../lab/with-own-lab.js';
-import { countMessages, publishAll } from '../traffic/messages-kept.js';
-import { startTraffic } from '../traffic/traffic.js';
-import { expectServed, gapLimit, migrationGapLimit } from './traffic-through.js';
-import { toldBy, UpgradeOperator } from './upgrade-operator.js';
+import type { RunEvent } from '../../src/runs/records/event.ts';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import { Operator } from '../hosts/operator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { rabbitVersionAt } from '../lab/management.ts';
+import { forkyVersion, packagesOf, presentPackages } from '../lab/packages.ts';
+import { publish } from '../lab/repository.ts';
+import { until } from '../lab/until.ts';
+import { withOwnLab } from '../lab/with-own-lab.ts';
+import { countMessages, publishAll } from '../traffic/messages-kept.ts';
+import { startTraffic } from '../traffic/traffic.ts';
+import { expectServed, gapLimit, migrationGapLimit } from './traffic-through.ts';
+import { toldBy, UpgradeOperator } from './upgrade-operator.ts';
 
 const newest = await forkyVersion();
 const vhosts = ['/', 'shop'];

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import { asAdministrator } from '../hosts/as-administrator.js';
-import type { Lab } from '../lab/lab.js';
-import type { LabHost } from '../lab/lab-host.js';
-import { until } from '../lab/until.js';
+import { asAdministrator } from '../hosts/as-administrator.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { LabHost } from '../lab/lab-host.ts';
+import { until } from '../lab/until.ts';
 
 /**
  * Expects every node to report all nodes as running, not drained and without alarms, and expects no package hold or

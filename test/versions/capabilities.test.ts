@@ -7,7 +7,7 @@ import {
   gainsFeature,
   hasFeature,
   losesFeature,
-} from '../../src/versions/capabilities.js';
+} from '../../src/versions/capabilities.ts';
 
 const src = new URL('../../src/', import.meta.url);
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { describeVersionRange, hasCommand } from '../../src/versions/command-versions.js';
-import { inventory } from '../surface/inventory.js';
+import { describeVersionRange, hasCommand } from '../../src/versions/command-versions.ts';
+import { inventory } from '../surface/inventory.ts';
 
 const releases = { '3.8': '3.8.9', '3.10': '3.10.8', '4.0': '4.0.5', '4.3': '4.3.6', '4.4': '4.4.2' };
 /** rabbitctl runs these locally, whatever the node's version. The last one is not a rabbitctl command. */

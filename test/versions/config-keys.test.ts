@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { messageOf } from '../../src/checks/finding.js';
-import { configFindings } from '../../src/checks/upgrade/config.js';
-import { fileRules } from '../../src/versions/config-keys.js';
+import { messageOf } from '../../src/checks/finding.ts';
+import { configFindings } from '../../src/checks/upgrade/config.ts';
+import { fileRules } from '../../src/versions/config-keys.ts';
 
 /** The differences between the schemas of consecutive series: key, older version, first changed version, change. */
 const changes: [string, string, string, string][] = JSON.parse(

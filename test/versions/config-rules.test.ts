@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { messageOf } from '../../src/checks/finding.js';
-import * as config from '../../src/checks/upgrade/config.js';
+import { messageOf } from '../../src/checks/finding.ts';
+import * as config from '../../src/checks/upgrade/config.ts';
 
 const configFindings = (...given: Parameters<typeof config.configFindings>) =>
   config.configFindings(...given).map((one) => ({ level: one.level, message: messageOf(one) }));

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { settingsOfConf, settingsOfTerms } from '../../src/versions/config-settings.js';
+import { settingsOfConf, settingsOfTerms } from '../../src/versions/config-settings.ts';
 
 const pairs = (settings: readonly { name: string; value: string }[]) =>
   settings.map(({ name, value }) => [name, value]);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { erlangRange, isErlangSupported } from '../../src/versions/version-requirements.js';
+import { erlangRange, isErlangSupported } from '../../src/versions/version-requirements.ts';
 
 // The first and the last RabbitMQ version of each row of the guide.
 it.each([

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { flagsRequiredBefore } from '../../src/versions/version-requirements.js';
+import { flagsRequiredBefore } from '../../src/versions/version-requirements.ts';
 
 const of311 = [
   'implicit_default_bindings',

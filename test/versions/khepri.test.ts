@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hasKhepri } from '../../src/versions/khepri.js';
+import { hasKhepri } from '../../src/versions/khepri.ts';
 
 const running = (...versions: readonly string[]) =>
   versions.map((rabbitmq_version) => ({ overview: { rabbitmq_version } }));

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { messageOf } from '../../src/checks/finding.js';
-import { pluginFindings } from '../../src/checks/upgrade/config.js';
-import { pluginsOf } from '../../src/versions/config-rules.js';
+import { messageOf } from '../../src/checks/finding.ts';
+import { pluginFindings } from '../../src/checks/upgrade/config.ts';
+import { pluginsOf } from '../../src/versions/config-rules.ts';
 
 it.each([
   ['[rabbitmq_management,rabbitmq_mqtt].\n', ['rabbitmq_management', 'rabbitmq_mqtt']],

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { findObstacles } from '../../src/definitions/import-obstacles.js';
-import { parseDefinitions } from '../../src/definitions/read-definitions.js';
-import { type Broker, findNewRefusals, findRefusals, refusalRules } from '../../src/versions/refusals/refusals.js';
-import { type Case, objectOf, ruleCases } from '../hosts/definition-cases.js';
+import { findObstacles } from '../../src/definitions/import-obstacles.ts';
+import { parseDefinitions } from '../../src/definitions/read-definitions.ts';
+import { type Broker, findNewRefusals, findRefusals, refusalRules } from '../../src/versions/refusals/refusals.ts';
+import { type Case, objectOf, ruleCases } from '../hosts/definition-cases.ts';
 
 const refusalsOf = (row: Case, broker: Broker) => findRefusals(row[0], objectOf(row, '/', 'x'), broker);
 const effectsOf = (row: Case, broker: Broker) => refusalsOf(row, broker).map(({ effect }) => effect);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { checkUpgradePath, legalChain, pathWarnings } from '../../src/versions/upgrade-path.js';
+import { checkUpgradePath, legalChain, pathWarnings } from '../../src/versions/upgrade-path.ts';
 
 const mnesia = { khepri: false };
 

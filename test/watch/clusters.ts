@@ -1,10 +1,10 @@
-import { ApiUnavailable } from '../../src/api/errors.js';
-import type { Clock } from '../../src/async/clock.js';
-import type { Cluster, Node } from '../../src/cluster/cluster.js';
-import type { WatchRecord } from '../../src/watch/record.js';
-import { Sampler, type SamplerOptions } from '../../src/watch/sampler.js';
-import { type Answers, administrator, fakeApi, type Seen } from '../commands/fakes.js';
-import { noon } from './records.js';
+import { ApiUnavailable } from '../../src/api/errors.ts';
+import type { Clock } from '../../src/async/clock.ts';
+import type { Cluster, Node } from '../../src/cluster/cluster.ts';
+import type { WatchRecord } from '../../src/watch/record.ts';
+import { Sampler, type SamplerOptions } from '../../src/watch/sampler.ts';
+import { type Answers, administrator, fakeApi, type Seen } from '../commands/fakes.ts';
+import { noon } from './records.ts';
 
 export const refused = new ApiUnavailable('refused', 'connection refused', { reached: false });
 export const never = () => new Promise(() => {});

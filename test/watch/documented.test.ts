@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { record } from './records.js';
+import { record } from './records.ts';
 
 const text = readFileSync(join(import.meta.dirname, '../../docs/script-reference.md'), 'utf8');
 

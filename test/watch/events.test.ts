@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { eventsBetween, mergeLastKnown, type WatchSample } from '../../src/watch/events.js';
-import type { NodeRecord, WatchRecord } from '../../src/watch/record.js';
-import { nodeRecord, record } from './records.js';
+import { eventsBetween, mergeLastKnown, type WatchSample } from '../../src/watch/events.ts';
+import type { NodeRecord, WatchRecord } from '../../src/watch/record.ts';
+import { nodeRecord, record } from './records.ts';
 
 const name = 'rabbit@mq1';
 const one = (more: Partial<NodeRecord> = {}, sampleFields: Partial<WatchRecord> = {}) =>

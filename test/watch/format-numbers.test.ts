@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { formatAge, formatAmount, formatBytes, formatRate, percentUsed } from '../../src/watch/format-numbers.js';
-import { sparkline } from '../../src/watch/layout.js';
+import { formatAge, formatAmount, formatBytes, formatRate, percentUsed } from '../../src/watch/format-numbers.ts';
+import { sparkline } from '../../src/watch/layout.ts';
 
 test('amounts have at most six characters', () => {
   expect([0, 999, 1000, 99_999, 99_999.6, 123_456, 999_499, 1_234_567, 250e6, 3e9, null].map(formatAmount)).toEqual([

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Frame, type Line, segment } from '../../src/watch/layout.js';
-import { type Size, screenLines } from '../../src/watch/screen-lines.js';
-import { between, seeded } from '../helpers/properties.js';
-import { queueRecord, record, stateOf } from './records.js';
-import { Grid } from './screen.js';
+import { Frame, type Line, segment } from '../../src/watch/layout.ts';
+import { type Size, screenLines } from '../../src/watch/screen-lines.ts';
+import { between, seeded } from '../helpers/properties.ts';
+import { queueRecord, record, stateOf } from './records.ts';
+import { Grid } from './screen.ts';
 
 const size: Size = { columns: 20, rows: 3 };
 const lines = (...texts: readonly string[]): readonly Line[] => texts.map((text) => [segment(text)]);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { applyKey, initialView, splitKeys, type View } from '../../src/watch/screen-state.js';
+import { applyKey, initialView, splitKeys, type View } from '../../src/watch/screen-state.ts';
 
 const reach = { furthest: { queues: 30, nodes: 0, events: 3 }, page: 10 };
 const after = (keys: string, view: View = initialView): View =>

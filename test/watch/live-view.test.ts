@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ManagementApi, RequestOptions } from '../../src/api/management-api.js';
-import { Unavailable } from '../../src/errors.js';
-import { LiveView, type LiveViewOptions } from '../../src/watch/live-view.js';
-import type { QueuesRecord } from '../../src/watch/record.js';
-import { between, listOf, seeded } from '../helpers/properties.js';
-import { QuickClock } from './clusters.js';
-import { nodeRecord, queueRecord, record } from './records.js';
-import { Grid } from './screen.js';
+import type { ManagementApi, RequestOptions } from '../../src/api/management-api.ts';
+import { Unavailable } from '../../src/errors.ts';
+import { LiveView, type LiveViewOptions } from '../../src/watch/live-view.ts';
+import type { QueuesRecord } from '../../src/watch/record.ts';
+import { between, listOf, seeded } from '../helpers/properties.ts';
+import { QuickClock } from './clusters.ts';
+import { nodeRecord, queueRecord, record } from './records.ts';
+import { Grid } from './screen.ts';
 
 const replayed: Partial<LiveViewOptions> = { replay: { file: 'night', speed: 1 } };
 

@@ -2,12 +2,12 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { DataError, Defect } from '../../src/errors.js';
-import type { WatchRecord } from '../../src/watch/record.js';
-import { Recording, readRecording, replay } from '../../src/watch/recording.js';
-import { Slots } from '../../src/watch/report-writer.js';
-import { QuickClock } from './clusters.js';
-import { nodeRecord, queueRecord, record } from './records.js';
+import { DataError, Defect } from '../../src/errors.ts';
+import type { WatchRecord } from '../../src/watch/record.ts';
+import { Recording, readRecording, replay } from '../../src/watch/recording.ts';
+import { Slots } from '../../src/watch/report-writer.ts';
+import { QuickClock } from './clusters.ts';
+import { nodeRecord, queueRecord, record } from './records.ts';
 
 const file = (text = '') => {
   const path = join(mkdtempSync(join(tmpdir(), 'rabbitctl-watch-')), 'night.ndjson');

@@ -1,5 +1,5 @@
-import { type NodeRecord, type QueueRecord, rateNames, type WatchRecord } from '../../src/watch/record.js';
-import { History, initialView, type ScreenState } from '../../src/watch/screen-state.js';
+import { type NodeRecord, type QueueRecord, rateNames, type WatchRecord } from '../../src/watch/record.ts';
+import { History, initialView, type ScreenState } from '../../src/watch/screen-state.ts';
 
 export const noon = Date.parse('2026-11-30T12:00:00.000Z');
 

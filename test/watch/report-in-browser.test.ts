@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
-import { ReportWriter } from '../../src/watch/report-writer.js';
-import { nodeRecord, record } from './records.js';
+import { ReportWriter } from '../../src/watch/report-writer.ts';
+import { nodeRecord, record } from './records.ts';
 
 const chromium = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
 const title = chromium === undefined ? ': skipped, this machine has no chromium' : '';

@@ -2,11 +2,11 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { formatBytes } from '../../src/watch/format-numbers.js';
-import type { WatchRecord } from '../../src/watch/record.js';
-import { chartFigure } from '../../src/watch/report-chart.js';
-import { ReportWriter, Slots } from '../../src/watch/report-writer.js';
-import { nodeRecord, noon, queueRecord, record } from './records.js';
+import { formatBytes } from '../../src/watch/format-numbers.ts';
+import type { WatchRecord } from '../../src/watch/record.ts';
+import { chartFigure } from '../../src/watch/report-chart.ts';
+import { ReportWriter, Slots } from '../../src/watch/report-writer.ts';
+import { nodeRecord, noon, queueRecord, record } from './records.ts';
 
 async function pageOf(records: readonly WatchRecord[]): Promise<string> {
   const path = join(mkdtempSync(join(tmpdir(), 'rabbitctl-report-')), 'out.html');

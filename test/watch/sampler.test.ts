@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { NotPermitted } from '../../src/errors.js';
-import { requests } from '../commands/fakes.js';
-import { fakeCluster, fakeNode, memberRow, never, QuickClock, recordsOf, refused, statisticsRow } from './clusters.js';
-import { noon } from './records.js';
+import { NotPermitted } from '../../src/errors.ts';
+import { requests } from '../commands/fakes.ts';
+import { fakeCluster, fakeNode, memberRow, never, QuickClock, recordsOf, refused, statisticsRow } from './clusters.ts';
+import { noon } from './records.ts';
 
 const names = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 const three = () => names.map((name) => fakeNode(name, names)) as [Fake, Fake, Fake];

@@ -1,8 +1,8 @@
 import { describe, expect, it, test } from 'vitest';
-import { displayWidth } from '../../src/format/prose.js';
-import { type Size, screenLines } from '../../src/watch/screen-lines.js';
-import { initialView, type ScreenState } from '../../src/watch/screen-state.js';
-import { nodeRecord, queueRecord, record, stateOf } from './records.js';
+import { displayWidth } from '../../src/format/prose.ts';
+import { type Size, screenLines } from '../../src/watch/screen-lines.ts';
+import { initialView, type ScreenState } from '../../src/watch/screen-state.ts';
+import { nodeRecord, queueRecord, record, stateOf } from './records.ts';
 
 const textOf = (state: ScreenState, size: Size): readonly string[] =>
   screenLines(state, size).map((line) =>

@@ -1,4 +1,4 @@
-import { displayWidth } from '../../src/format/prose.js';
+import { displayWidth } from '../../src/format/prose.ts';
 
 /** A minimal terminal emulator: cursor positions, text, colours (dropped), erasing. Anything else is an error. */
 export class Grid {
@@ -6,10 +6,12 @@ export class Grid {
   #row = 0;
   #column = 0;
 
-  constructor(
-    readonly columns: number,
-    readonly height: number,
-  ) {
+  readonly columns: number;
+  readonly height: number;
+
+  constructor(columns: number, height: number) {
+    this.columns = columns;
+    this.height = height;
     this.rows = this.#blank();
   }
 

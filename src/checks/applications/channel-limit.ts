@@ -1,8 +1,8 @@
-import { commandToType, lines } from '../../text/advice.js';
-import { manyChannels, ownerOf, withManyChannels } from '../facts/connections.js';
-import { statisticsOff } from '../facts/missing-data.js';
-import { askEach } from '../facts/node-queries.js';
-import { answering, type Snapshot } from '../facts/snapshot.js';
+import { commandToType, lines } from '../../text/advice.ts';
+import { manyChannels, ownerOf, withManyChannels } from '../facts/connections.ts';
+import { statisticsOff } from '../facts/missing-data.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { answering, type Snapshot } from '../facts/snapshot.ts';
 import {
   formatNumber,
   joinTexts,
@@ -12,7 +12,7 @@ import {
   type Outcome,
   outcome,
   subjectsNamed,
-} from '../finding.js';
+} from '../finding.ts';
 
 const check = 'channel-limit';
 /** Per cent of the limit from which a connection gets a note. */

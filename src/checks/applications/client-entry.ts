@@ -1,4 +1,4 @@
-import { logEntries, timeOfEntry } from '../facts/log-entries.js';
+import { logEntries, timeOfEntry } from '../facts/log-entries.ts';
 
 /** An entry that `select_refusals` keeps. */
 export interface ClientEntry {

@@ -1,4 +1,4 @@
-import { parseEntry } from './client-entry.js';
+import { parseEntry } from './client-entry.ts';
 
 /** The consumers of one queue that did not acknowledge a delivery in time, and lost their channel. */
 export interface ConsumerTimeout {

@@ -1,5 +1,5 @@
-import { shownName } from '../../format/visible.js';
-import { parseEntry } from './client-entry.js';
+import { shownName } from '../../format/visible.ts';
+import { parseEntry } from './client-entry.ts';
 
 /**
  * Erlang logs an alert by itself, and later versions of RabbitMQ repeat it with the client's address. Versions of Erlang

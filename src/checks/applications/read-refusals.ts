@@ -1,14 +1,14 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listNodes } from '../../api/nodes.js';
-import type { Node } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import { readContainerLog } from '../../machines/containers/container-log.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { withoutCutEntry } from '../facts/log-entries.js';
-import { type ConsumerTimeout, parseConsumerTimeouts } from './consumer-timeouts.js';
-import { type Disconnect, parseDisconnect } from './disconnects.js';
-import { parseRefusal, type Refusal } from './refusal.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listNodes } from '../../api/nodes.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import { readContainerLog } from '../../machines/containers/container-log.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { withoutCutEntry } from '../facts/log-entries.ts';
+import { type ConsumerTimeout, parseConsumerTimeouts } from './consumer-timeouts.ts';
+import { type Disconnect, parseDisconnect } from './disconnects.ts';
+import { parseRefusal, type Refusal } from './refusal.ts';
 
 export type LoggingNode = Pick<Node, 'host' | 'name'>;
 

@@ -1,8 +1,8 @@
-import { shownName, visible } from '../../format/visible.js';
-import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
-import { changeQueueCommand, refusedArgument } from '../../queues/rules/arguments.js';
-import { commandToType, lines, settingCommands } from '../../text/advice.js';
-import { type Refusal, withoutNames } from './refusal.js';
+import { shownName, visible } from '../../format/visible.ts';
+import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
+import { changeQueueCommand, refusedArgument } from '../../queues/rules/arguments.ts';
+import { commandToType, lines, settingCommands } from '../../text/advice.ts';
+import { type Refusal, withoutNames } from './refusal.ts';
 
 /** Returns the known remedies for the first refusals. `vhosts` are those that exist, if known. */
 export const refusalAdvice = (refusals: readonly Refusal[], vhosts: readonly string[] = []): readonly string[] => [

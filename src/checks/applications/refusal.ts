@@ -1,7 +1,7 @@
-import { shownName, visible } from '../../format/visible.js';
-import { andMore } from '../../text/first-few.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
-import { type ClientEntry, parseEntry } from './client-entry.js';
+import { shownName, visible } from '../../format/visible.ts';
+import { andMore } from '../../text/first-few.ts';
+import { hideSecrets } from '../../text/hide-secrets.ts';
+import { type ClientEntry, parseEntry } from './client-entry.ts';
 
 /** A request of a client that the broker has refused, once or several times. */
 export interface Refusal {

@@ -1,13 +1,13 @@
 // Finds the flows that a run must not silence, and judges them after a step. All times are in ms, on this machine's clock.
 
-import { type Connection, consumerItems, listConnections } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { collectItems } from '../../async/items.js';
-import { isLinkQueue } from '../../queues/link-queues.js';
-import { type Flow, flowCounters, flowOf, readQueueFlows, readUserFlows, type Window } from '../facts/flows.js';
-import { isShortLived } from '../finding.js';
-import { isGeneratedName } from '../queue-list.js';
+import { type Connection, consumerItems, listConnections } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { collectItems } from '../../async/items.ts';
+import { isLinkQueue } from '../../queues/link-queues.ts';
+import { type Flow, flowCounters, flowOf, readQueueFlows, readUserFlows, type Window } from '../facts/flows.ts';
+import { isShortLived } from '../finding.ts';
+import { isGeneratedName } from '../queue-list.ts';
 
 export interface FlowClient {
   readonly user: string;

@@ -1,18 +1,18 @@
-import { printJson } from '../../api/json.js';
-import { listPolicies } from '../../api/policies.js';
-import { listQueues, type Queue } from '../../api/queues.js';
-import { emptyIfNotFound } from '../../api/refusals.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { currentPolicy, exactPatterns, type FullPolicy, freeName, withDefaults } from '../../queues/quorum/policies.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { gainsFeature, hasFeature } from '../../versions/capabilities.js';
-import { closeChannelAdvice } from '../../versions/upgrade-path.js';
-import { askEach } from '../facts/node-queries.js';
-import { joinNames, joinQueueNames, queueName, type Subject } from '../finding.js';
-import { answeringMembers, type Check, notChecked, type RunFinding, toVerdicts } from '../preflight/verdict.js';
-import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
-import type { ConsumerTimeout } from './consumer-timeouts.js';
-import { readClientLog } from './read-refusals.js';
+import { printJson } from '../../api/json.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { listQueues, type Queue } from '../../api/queues.ts';
+import { emptyIfNotFound } from '../../api/refusals.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { currentPolicy, exactPatterns, type FullPolicy, freeName, withDefaults } from '../../queues/quorum/policies.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { gainsFeature, hasFeature } from '../../versions/capabilities.ts';
+import { closeChannelAdvice } from '../../versions/upgrade-path.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { joinNames, joinQueueNames, queueName, type Subject } from '../finding.ts';
+import { answeringMembers, type Check, notChecked, type RunFinding, toVerdicts } from '../preflight/verdict.ts';
+import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.ts';
+import type { ConsumerTimeout } from './consumer-timeouts.ts';
+import { readClientLog } from './read-refusals.ts';
 
 /** Names the quorum queues whose consumers have timed out, if the target cancels them instead of closing their channel. */
 export const consumerTimeouts: Check = async (survey, options) => {

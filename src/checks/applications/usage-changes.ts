@@ -1,9 +1,9 @@
-import { lastingIdentity } from '../../queues/link-queues.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { joinNames, queueName } from '../finding.js';
-import { notChecked, type RunFinding, warning } from '../preflight/verdict.js';
-import { setDefaultQueueType } from './refusal-advice.js';
-import type { Usage } from './usage.js';
+import { lastingIdentity } from '../../queues/link-queues.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { joinNames, queueName } from '../finding.ts';
+import { notChecked, type RunFinding, warning } from '../preflight/verdict.ts';
+import { setDefaultQueueType } from './refusal-advice.ts';
+import type { Usage } from './usage.ts';
 
 /** Warns about consumers that have not come back, and about default queue types that have changed. */
 export const usageWarnings = (before: Usage, now: Usage): readonly RunFinding[] => [

@@ -1,9 +1,9 @@
-import { countConsumers } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { getFullOverview } from '../../api/overview.js';
-import { listQueues } from '../../api/queues.js';
-import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import { asUnknown } from '../../errors.js';
+import { countConsumers } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getFullOverview } from '../../api/overview.ts';
+import { listQueues } from '../../api/queues.ts';
+import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
+import { asUnknown } from '../../errors.ts';
 
 /** How applications use a cluster. A part is undefined if the cluster does not report it. */
 export interface Usage {

@@ -1,4 +1,4 @@
-import { withoutClientEntries } from './log-entries.js';
+import { withoutClientEntries } from './log-entries.ts';
 
 /**
  * Returns the cause of the latest boot failure, if the log shows it. The log may join several files with several

@@ -1,9 +1,9 @@
-import { ApiUnavailable } from '../../api/errors.js';
-import { expiringListeners, expiryTexts, healthCheckIfSupported, placeOfExpiring } from '../../api/health.js';
-import { path } from '../../api/management-api.js';
-import type { Node } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import { askNodeTool, type NamedNode } from './node-queries.js';
+import { ApiUnavailable } from '../../api/errors.ts';
+import { expiringListeners, expiryTexts, healthCheckIfSupported, placeOfExpiring } from '../../api/health.ts';
+import { path } from '../../api/management-api.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import { askNodeTool, type NamedNode } from './node-queries.ts';
 
 /** A certificate in a listener's `certfile` or `cacertfile`. The broker does not report its name. */
 export interface StoredCertificate {

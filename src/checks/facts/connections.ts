@@ -1,8 +1,8 @@
-import { type Connection, listConnections } from '../../api/connections.js';
-import { path } from '../../api/management-api.js';
-import { asRecord, expectList } from '../../api/shapes.js';
-import { clientText, groupClients } from '../../status/clients.js';
-import type { AnsweringNode, Snapshot } from './snapshot.js';
+import { type Connection, listConnections } from '../../api/connections.ts';
+import { path } from '../../api/management-api.ts';
+import { asRecord, expectList } from '../../api/shapes.ts';
+import { clientText, groupClients } from '../../status/clients.ts';
+import type { AnsweringNode, Snapshot } from './snapshot.ts';
 
 const columns = ['name', 'user', 'state', 'channels', 'channel_max', 'client_properties.connection_name'];
 export const manyChannels = 10;

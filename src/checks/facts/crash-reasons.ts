@@ -1,6 +1,6 @@
-import { visible } from '../../format/visible.js';
-import { hideInLog } from '../../text/hide-secrets.js';
-import { isAboutClient, type LogEntry, logEntries, withoutClientEntries } from './log-entries.js';
+import { visible } from '../../format/visible.ts';
+import { hideInLog } from '../../text/hide-secrets.ts';
+import { isAboutClient, type LogEntry, logEntries, withoutClientEntries } from './log-entries.ts';
 
 export interface CrashReason {
   /** A failed boot, the report of a process or its supervisor, or any other logged error. */

@@ -1,7 +1,7 @@
-import { hideInLog } from '../../text/hide-secrets.js';
-import { latestAttempts, reasonInLog } from './boot-failures.js';
-import { crashReasons, logExcerpt } from './crash-reasons.js';
-import { withoutClientEntries } from './log-entries.js';
+import { hideInLog } from '../../text/hide-secrets.ts';
+import { latestAttempts, reasonInLog } from './boot-failures.ts';
+import { crashReasons, logExcerpt } from './crash-reasons.ts';
+import { withoutClientEntries } from './log-entries.ts';
 
 export interface FailedBoot {
   /** In plain words if the failure is a known one, otherwise in the broker's. Undefined if the log shows none. */

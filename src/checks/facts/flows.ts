@@ -1,12 +1,12 @@
 // Measures flows of messages from the samples that the broker keeps of its counters. All times are in ms.
 
-import type { Channel } from '../../api/connections.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { type Overview, statisticsModeOf } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord, expectList, expectObject, streamItems } from '../../api/shapes.js';
-import { CheckFailed } from '../../errors.js';
-import { whyNoRates } from './missing-data.js';
+import type { Channel } from '../../api/connections.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { type Overview, statisticsModeOf } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord, expectList, expectObject, streamItems } from '../../api/shapes.ts';
+import { CheckFailed } from '../../errors.ts';
+import { whyNoRates } from './missing-data.ts';
 
 /** What a counter has counted within a window. Its times follow the broker's clock. */
 export interface Flow {

@@ -1,7 +1,7 @@
 // Splits a broker's log into entries, as scripts/log-entries.sh does on a node. A client's name may have line ends and
 // any words, so only the start of an entry is the broker's own.
-import { withoutColours } from '../../machines/containers/container-log.js';
-import { isJson } from '../../text/hide-secrets.js';
+import { withoutColours } from '../../machines/containers/container-log.ts';
+import { isJson } from '../../text/hide-secrets.ts';
 
 export interface LogEntry {
   /** As the log has it. Empty for a line without a time, as on stderr. */

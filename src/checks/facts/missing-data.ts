@@ -1,7 +1,7 @@
-import type { Overview } from '../../api/overview.js';
-import { type CheckName, joinNames, type Outcome, outcome } from '../finding.js';
+import type { Overview } from '../../api/overview.ts';
+import { type CheckName, joinNames, type Outcome, outcome } from '../finding.ts';
 
-export { hiddenVhosts } from '../../cluster/visibility.js';
+export { hiddenVhosts } from '../../cluster/visibility.ts';
 
 export const hiddenVhostsReason = (names: readonly string[]): string =>
   `the user has no access to the virtual host${names.length === 1 ? '' : 's'} ${joinNames(names)}`;

@@ -1,17 +1,17 @@
-import { ApiRefused, ApiUnavailable } from '../../api/errors.js';
-import type { Path } from '../../api/management-api.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Node } from '../../cluster/cluster.js';
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { withToolOptions } from '../../cluster/tool-words.js';
-import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../../errors.js';
-import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
-import { commandToType } from '../../text/advice.js';
-import { type Feature, hasFeature } from '../../versions/capabilities.js';
-import { type DoctorItem, skipped, warning } from '../doctor-item.js';
-import { type CheckName, type HealthFinding, type Outcome, outcome } from '../finding.js';
-import { type AnsweringNode, answering, type Snapshot } from './snapshot.js';
+import { ApiRefused, ApiUnavailable } from '../../api/errors.ts';
+import type { Path } from '../../api/management-api.ts';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { withToolOptions } from '../../cluster/tool-words.ts';
+import { CheckFailed, CliError, Interrupted, NotFound, TimedOut } from '../../errors.ts';
+import { parseToolJson } from '../../machines/broker/rabbitmqctl.ts';
+import { commandToType } from '../../text/advice.ts';
+import { type Feature, hasFeature } from '../../versions/capabilities.ts';
+import { type DoctorItem, skipped, warning } from '../doctor-item.ts';
+import { type CheckName, type HealthFinding, type Outcome, outcome } from '../finding.ts';
+import { type AnsweringNode, answering, type Snapshot } from './snapshot.ts';
 
 /** A node to query over HTTP or with the node tool. */
 export interface NamedNode {

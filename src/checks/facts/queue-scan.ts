@@ -1,7 +1,7 @@
-import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { countMessages } from '../../queues/message-counts.js';
-import type { AnsweringNode } from './snapshot.js';
+import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { countMessages } from '../../queues/message-counts.ts';
+import type { AnsweringNode } from './snapshot.ts';
 
 export interface ScannedQueue {
   readonly queue: Queue;

@@ -1,10 +1,10 @@
-import { NoConnectionInTime } from '../../api/errors.js';
-import { getCurrentUser } from '../../api/users.js';
-import { never, pause } from '../../async/clock.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { forProbes, lookFrom, noAnswer, type Sight } from '../../cluster/sight.js';
-import { type CliError, TimedOut } from '../../errors.js';
-import { SilentMachine } from '../../ssh/connect-failures.js';
+import { NoConnectionInTime } from '../../api/errors.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import { never, pause } from '../../async/clock.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { forProbes, lookFrom, noAnswer, type Sight } from '../../cluster/sight.ts';
+import { type CliError, TimedOut } from '../../errors.ts';
+import { SilentMachine } from '../../ssh/connect-failures.ts';
 
 /** Why a node's answers will not come. */
 export interface Silence {

@@ -1,16 +1,16 @@
-import { NoConnectionInTime } from '../../api/errors.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { getFullOverview, type Overview } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import { whoAmI } from '../../api/users.js';
-import { pause } from '../../async/clock.js';
-import { hasBooted, listensForAmqp } from '../../cluster/booted.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { isServerError } from '../../cluster/fallback.js';
-import { isAddressOf, nodesBehind } from '../../cluster/load-balancer.js';
-import { hostOf } from '../../config/addresses.js';
-import { asUnknown, CliError, Interrupted, Unavailable } from '../../errors.js';
+import { NoConnectionInTime } from '../../api/errors.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { type ClusterNode, listNodes } from '../../api/nodes.ts';
+import { getFullOverview, type Overview } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import { whoAmI } from '../../api/users.ts';
+import { pause } from '../../async/clock.ts';
+import { hasBooted, listensForAmqp } from '../../cluster/booted.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { isServerError } from '../../cluster/fallback.ts';
+import { isAddressOf, nodesBehind } from '../../cluster/load-balancer.ts';
+import { hostOf } from '../../config/addresses.ts';
+import { asUnknown, CliError, Interrupted, Unavailable } from '../../errors.ts';
 import {
   type CheckName,
   checkNames,
@@ -19,9 +19,9 @@ import {
   type NotChecked,
   type Obstacle,
   type Thresholds,
-} from '../finding.js';
-import { statisticsOff } from './missing-data.js';
-import { explainingSilence, type Silence } from './silent-nodes.js';
+} from '../finding.ts';
+import { statisticsOff } from './missing-data.ts';
+import { explainingSilence, type Silence } from './silent-nodes.ts';
 
 /** One node's own responses, or the error that prevented them. */
 export interface NodeAnswers extends Pick<Silence, 'isMissed' | 'sight'> {

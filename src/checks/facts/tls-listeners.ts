@@ -1,14 +1,14 @@
-import { parseEndpoint } from '../../api/api-settings.js';
-import { healthCheckIfSupported } from '../../api/health.js';
-import { path } from '../../api/management-api.js';
-import { isTcp, type Listener, listenerPlace } from '../../api/overview.js';
-import type { ServedCertificate } from '../../api/served-certificates.js';
-import { listenersViaTool } from '../../cluster/discovery.js';
-import { isLoopback } from '../../config/addresses.js';
-import { CheckFailed, Defect } from '../../errors.js';
-import { usesContainers } from '../../text/advice.js';
-import { askEach } from './node-queries.js';
-import type { AnsweringNode } from './snapshot.js';
+import { parseEndpoint } from '../../api/api-settings.ts';
+import { healthCheckIfSupported } from '../../api/health.ts';
+import { path } from '../../api/management-api.ts';
+import { isTcp, type Listener, listenerPlace } from '../../api/overview.ts';
+import type { ServedCertificate } from '../../api/served-certificates.ts';
+import { listenersViaTool } from '../../cluster/discovery.ts';
+import { isLoopback } from '../../config/addresses.ts';
+import { CheckFailed, Defect } from '../../errors.ts';
+import { usesContainers } from '../../text/advice.ts';
+import { askEach } from './node-queries.ts';
+import type { AnsweringNode } from './snapshot.ts';
 
 export interface ReachedListener {
   readonly port: number;
@@ -89,7 +89,7 @@ async function reach(
   if (isLocal && !isLoopback(api.host) && settings.connect === undefined)
     throw new CheckFailed(`it listens only on loopback${usesContainers() ? '' : '; --tunnel reaches it through SSH'}`);
   const { proxy: _onlyForHttp, ...direct } = settings;
-  const { servedCertificates, HandshakeFailed } = await import('../../api/served-certificates.js');
+  const { servedCertificates, HandshakeFailed } = await import('../../api/served-certificates.ts');
   const [label, isHttps] = [labelOf(listener), listener.protocol?.startsWith('https') === true];
   try {
     return {

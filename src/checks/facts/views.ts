@@ -1,13 +1,13 @@
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasBooted } from '../../cluster/booted.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.js';
-import { requireEpmd, ToolCannotConnect } from '../../cluster/tool-connection.js';
-import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
-import { type BrokerProbe, isDown } from '../../machines/broker/broker-service.js';
-import { commandOnMachine, commandToType } from '../../text/advice.js';
-import { askNodeTool, askNodeToolOrThrow, type NamedNode } from './node-queries.js';
+import { type ClusterNode, listNodes } from '../../api/nodes.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { hasBooted } from '../../cluster/booted.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.ts';
+import { requireEpmd, ToolCannotConnect } from '../../cluster/tool-connection.ts';
+import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.ts';
+import { type BrokerProbe, isDown } from '../../machines/broker/broker-service.ts';
+import { commandOnMachine, commandToType } from '../../text/advice.ts';
+import { askNodeTool, askNodeToolOrThrow, type NamedNode } from './node-queries.ts';
 
 /** A node as seen by a peer or by itself. */
 export interface NodeView {

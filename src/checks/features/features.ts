@@ -1,21 +1,21 @@
-import type { Fields } from '../../api/definitions.js';
-import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../../api/feature-flags.js';
-import { CheckFailed } from '../../errors.js';
-import { readContainerLog } from '../../machines/containers/container-log.js';
-import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { commandToType, lines, migrationAdvice } from '../../text/advice.js';
-import { type CheckedKind, findRefusals } from '../../versions/refusals/refusals.js';
-import { unreportedFeatures } from '../../versions/version-requirements.js';
-import { logEntries, logText, withoutCutEntry } from '../facts/log-entries.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.js';
-import { firstNode, type NamedNode } from '../facts/node-queries.js';
-import { answering, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, joinNames, notChecked, type Outcome } from '../finding.js';
-import { distinctVersions } from '../nodes/versions.js';
-import { judgeDefinitions, queuesAndPolicies } from '../topology/live-definitions.js';
-import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from './flag-guard.js';
-import { enablesRiskyFlag, type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from './old-queues.js';
+import type { Fields } from '../../api/definitions.ts';
+import { type FeatureFlag, listFeatureFlags, listUsedDeprecatedFeatures } from '../../api/feature-flags.ts';
+import { CheckFailed } from '../../errors.ts';
+import { readContainerLog } from '../../machines/containers/container-log.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { commandToType, lines, migrationAdvice } from '../../text/advice.ts';
+import { type CheckedKind, findRefusals } from '../../versions/refusals/refusals.ts';
+import { unreportedFeatures } from '../../versions/version-requirements.ts';
+import { logEntries, logText, withoutCutEntry } from '../facts/log-entries.ts';
+import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.ts';
+import { firstNode, type NamedNode } from '../facts/node-queries.ts';
+import { answering, type Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, joinNames, notChecked, type Outcome } from '../finding.ts';
+import { distinctVersions } from '../nodes/versions.ts';
+import { judgeDefinitions, queuesAndPolicies } from '../topology/live-definitions.ts';
+import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from './flag-guard.ts';
+import { enablesRiskyFlag, type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from './old-queues.ts';
 
 /** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
 export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>): Promise<Outcome> {

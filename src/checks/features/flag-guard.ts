@@ -1,17 +1,17 @@
 // A feature flag cannot be disabled again. Whatever enables or advises one asks this file about all members first.
 
-import type { FeatureFlag } from '../../api/feature-flags.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { getOverview, type Overview } from '../../api/overview.js';
-import { CheckFailed } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { script } from '../../ssh/script.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { askEach } from '../facts/node-queries.js';
-import { type Finding, joinNames } from '../finding.js';
-import { distinctVersions } from '../nodes/versions.js';
+import type { FeatureFlag } from '../../api/feature-flags.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { type ClusterNode, listNodes } from '../../api/nodes.ts';
+import { getOverview, type Overview } from '../../api/overview.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { script } from '../../ssh/script.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { type Finding, joinNames } from '../finding.ts';
+import { distinctVersions } from '../nodes/versions.ts';
 
 /** What decides about flags, for one member. Undefined means unknown. */
 export interface FlagMember {

@@ -1,15 +1,15 @@
 // On 4.1 and 4.2, a quorum queue leaves the machine version of 3.13 only when all its replicas have reported a newer one.
 // Once rabbitmq_4.0.0 is on, a queue that has not left it confirms and drops messages, and a consumer crashes it for good.
 
-import type { FeatureFlag } from '../../api/feature-flags.js';
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { CheckFailed, CliError, Interrupted } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { script } from '../../ssh/script.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { joinQueueNames } from '../finding.js';
-import { decodeQueue } from '../inventory/ask-node.js';
+import type { FeatureFlag } from '../../api/feature-flags.ts';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { CheckFailed, CliError, Interrupted } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { script } from '../../ssh/script.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { joinQueueNames } from '../finding.ts';
+import { decodeQueue } from '../inventory/ask-node.ts';
 
 /** A quorum queue that rabbitmq_4.0.0 would ruin. */
 export interface OldQueue {

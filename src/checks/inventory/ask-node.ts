@@ -1,8 +1,8 @@
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { CheckFailed } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { script } from '../../ssh/script.js';
-import { withOtherGroups } from './raft-groups.js';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { script } from '../../ssh/script.ts';
+import { withOtherGroups } from './raft-groups.ts';
 
 /** The kinds of differences, with the meaning of their `detail`. */
 export type Kind =

@@ -1,16 +1,16 @@
-import type { FederationLink } from '../../api/links.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listParameters } from '../../api/parameters.js';
-import { listPolicies } from '../../api/policies.js';
-import { listQueueRecords } from '../../api/queues.js';
-import { exchangeItems } from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { patternMatches } from '../../queues/policies.js';
-import { upstreamsOf } from '../../queues/rules/exchange-links.js';
-import { hasFederationKey } from '../../queues/rules/routes.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { type HealthFinding, type HealthNote, joinTexts, type Outcome, queueName } from '../finding.js';
-import { erlangText } from './texts.js';
+import type { FederationLink } from '../../api/links.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listParameters } from '../../api/parameters.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { listQueueRecords } from '../../api/queues.ts';
+import { exchangeItems } from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { patternMatches } from '../../queues/policies.ts';
+import { upstreamsOf } from '../../queues/rules/exchange-links.ts';
+import { hasFederationKey } from '../../queues/rules/routes.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { type HealthFinding, type HealthNote, joinTexts, type Outcome, queueName } from '../finding.ts';
+import { erlangText } from './texts.ts';
 
 /** An exchange or a queue that a policy federates. */
 export interface Federated {

@@ -1,12 +1,12 @@
 // What is declared must run, and what runs must be declared. Queues and Raft groups need the node tool; shovels and
 // federation links (links.ts) need only HTTP.
 
-import { probeIdOf } from '../../cluster/probe-names.js';
-import { askEach, type NamedNode } from '../facts/node-queries.js';
-import { answering, askedDirectly, membersOf, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, mergeOutcomes, namesOf, notChecked, type Outcome } from '../finding.js';
-import { askDifferences, listRepairable } from './ask-node.js';
-import { describeDifferences } from './texts.js';
+import { probeIdOf } from '../../cluster/probe-names.ts';
+import { askEach, type NamedNode } from '../facts/node-queries.ts';
+import { answering, askedDirectly, membersOf, type Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, mergeOutcomes, namesOf, notChecked, type Outcome } from '../finding.ts';
+import { askDifferences, listRepairable } from './ask-node.ts';
+import { describeDifferences } from './texts.ts';
 
 /** The check `inventory` of `health`. Dead replicas of quorum queues belong to its check `quorum`. */
 export async function checkInventory(snapshot: Snapshot): Promise<Outcome> {

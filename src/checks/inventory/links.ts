@@ -1,16 +1,16 @@
-import { type FederationLink, listFederationLinks, listShovels, type Shovel } from '../../api/links.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import type { Parameter } from '../../api/parameters.js';
-import { expectList } from '../../api/shapes.js';
-import { getCurrentUser } from '../../api/users.js';
-import type { Node } from '../../cluster/cluster.js';
-import { vhostsOfHiddenShovels } from '../../cluster/visibility.js';
-import { NotFound } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { hideInLogLine } from '../../text/hide-secrets.js';
-import { notCheckedIn } from '../facts/missing-data.js';
-import { firstNode } from '../facts/node-queries.js';
-import { answering, inScope, type Snapshot } from '../facts/snapshot.js';
+import { type FederationLink, listFederationLinks, listShovels, type Shovel } from '../../api/links.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import type { Parameter } from '../../api/parameters.ts';
+import { expectList } from '../../api/shapes.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { vhostsOfHiddenShovels } from '../../cluster/visibility.ts';
+import { NotFound } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hideInLogLine } from '../../text/hide-secrets.ts';
+import { notCheckedIn } from '../facts/missing-data.ts';
+import { firstNode } from '../facts/node-queries.ts';
+import { answering, inScope, type Snapshot } from '../facts/snapshot.ts';
 import {
   type HealthFinding,
   type HealthNote,
@@ -21,9 +21,9 @@ import {
   type Outcome,
   outcome,
   queueName,
-} from '../finding.js';
-import { compareLinks, describeLinks } from './declared-links.js';
-import { erlangText } from './texts.js';
+} from '../finding.ts';
+import { compareLinks, describeLinks } from './declared-links.ts';
+import { erlangText } from './texts.ts';
 
 /** What the checks of shovels and links need. `sleep` passes the time before a second look. */
 export type LinkFacts = Pick<Snapshot, 'nodes' | 'vhosts' | 'hiddenVhosts'> & {

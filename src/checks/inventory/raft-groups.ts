@@ -1,9 +1,9 @@
 // RabbitMQ's own check of majorities knows only queues, streams, Khepri and the stream coordinator.
 
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { CheckFailed } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { script } from '../../ssh/script.js';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { script } from '../../ssh/script.ts';
 
 /** A Raft group that is neither a queue, Khepri nor the stream coordinator. */
 export interface RaftGroup {

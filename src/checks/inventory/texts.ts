@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode, lines } from '../../text/advice.js';
+import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
 import {
   type HealthFinding,
   type HealthNote,
@@ -9,9 +9,9 @@ import {
   type Outcome,
   outcome,
   queueSubjects,
-} from '../finding.js';
-import { type Difference, isStreamCoordinator, type Kind } from './ask-node.js';
-import { groupTitle } from './raft-groups.js';
+} from '../finding.ts';
+import { type Difference, isStreamCoordinator, type Kind } from './ask-node.ts';
+import { groupTitle } from './raft-groups.ts';
 
 type Seen = Difference & { readonly node: string };
 type Group = readonly [Seen, ...Seen[]];

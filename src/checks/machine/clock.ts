@@ -1,11 +1,11 @@
-import { CheckFailed } from '../../errors.js';
-import type { Host } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
-import { containerOfNode } from '../../text/advice.js';
-import { type DoctorItem, ok, warning } from '../doctor-item.js';
-import { askEach } from '../facts/node-queries.js';
-import { silenceOfMachine } from '../facts/silent-nodes.js';
-import { type NodeAnswers, rowOf, type Snapshot } from '../facts/snapshot.js';
+import { CheckFailed } from '../../errors.ts';
+import type { Host } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
+import { containerOfNode } from '../../text/advice.ts';
+import { type DoctorItem, ok, warning } from '../doctor-item.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { silenceOfMachine } from '../facts/silent-nodes.ts';
+import { type NodeAnswers, rowOf, type Snapshot } from '../facts/snapshot.ts';
 import {
   formatNumber,
   type HealthFinding,
@@ -14,7 +14,7 @@ import {
   type Outcome,
   outcome,
   thresholdText,
-} from '../finding.js';
+} from '../finding.ts';
 
 /** Checks clock skew over SSH, because the HTTP API does not report the time. */
 export async function checkClocks({ nodes, limits, apiOnly }: Snapshot): Promise<Outcome> {

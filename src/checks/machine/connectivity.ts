@@ -1,19 +1,19 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
-import { ApiUnavailable, tagHint } from '../../api/errors.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { slashError, testSlashHandling } from '../../api/slash-check.js';
-import { getCurrentUser } from '../../api/users.js';
-import type { Node } from '../../cluster/cluster.js';
-import { headOf, hostOf } from '../../config/addresses.js';
-import type { NodeSettings } from '../../config/settings.js';
-import { type CliError, NotPermitted, Unavailable } from '../../errors.js';
-import { localFailure } from '../../system/local-failure.js';
-import { commandToType } from '../../text/advice.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { attempt, type Branch, type DoctorItem, failure, ok, skipped, warning } from '../doctor-item.js';
-import { askEach, withoutResult } from '../facts/node-queries.js';
-import type { InspectedMachine } from './machine-inspection.js';
+import { ApiUnavailable, tagHint } from '../../api/errors.ts';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { slashError, testSlashHandling } from '../../api/slash-check.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { headOf, hostOf } from '../../config/addresses.ts';
+import type { NodeSettings } from '../../config/settings.ts';
+import { type CliError, NotPermitted, Unavailable } from '../../errors.ts';
+import { localFailure } from '../../system/local-failure.ts';
+import { commandToType } from '../../text/advice.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import { attempt, type Branch, type DoctorItem, failure, ok, skipped, warning } from '../doctor-item.ts';
+import { askEach, withoutResult } from '../facts/node-queries.ts';
+import type { InspectedMachine } from './machine-inspection.ts';
 
 /** Checks the Management HTTP API from this machine: name, port, TLS, login, tags, proxy. Each check depends on the previous one. */
 export async function checkHttpAccess({ api }: Node, settings: NodeSettings): Promise<Branch> {

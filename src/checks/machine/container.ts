@@ -1,10 +1,10 @@
-import { CliError, Interrupted } from '../../errors.js';
-import { logWords, readContainerLog, readPreviousLog } from '../../machines/containers/container-log.js';
-import { readContainerState } from '../../machines/containers/container-state.js';
-import { type Container, type ContainerState, containerText, type DeadPhase } from '../../ssh/container.js';
-import { commandOnEngine, lines } from '../../text/advice.js';
-import { explainFailedBoot } from '../facts/failed-boot.js';
-import { isAboutClient, type LogEntry, logEntries, logText, withoutCutEntry } from '../facts/log-entries.js';
+import { CliError, Interrupted } from '../../errors.ts';
+import { logWords, readContainerLog, readPreviousLog } from '../../machines/containers/container-log.ts';
+import { readContainerState } from '../../machines/containers/container-state.ts';
+import { type Container, type ContainerState, containerText, type DeadPhase } from '../../ssh/container.ts';
+import { commandOnEngine, lines } from '../../text/advice.ts';
+import { explainFailedBoot } from '../facts/failed-boot.ts';
+import { isAboutClient, type LogEntry, logEntries, logText, withoutCutEntry } from '../facts/log-entries.ts';
 
 /** Why a node's container does not run. */
 export interface DeadContainer {

@@ -1,10 +1,10 @@
-import type { Node } from '../../cluster/cluster.js';
-import { asUnknown } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { clientsWithMostConnections, topClientsText } from '../../status/clients.js';
-import { commandToType, containerOfNode, lines } from '../../text/advice.js';
-import { formatNumber } from '../finding.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { asUnknown } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { clientsWithMostConnections, topClientsText } from '../../status/clients.ts';
+import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
+import { formatNumber } from '../finding.ts';
 
 /** A broker's open files, as its machine counts them. A broker that has none left cannot say so itself. */
 export interface Descriptors {

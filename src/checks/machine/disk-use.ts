@@ -1,9 +1,9 @@
-import { CheckFailed } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
-import { askEach, type NamedNode } from '../facts/node-queries.js';
-import { formatNumber, type HealthFinding, queueName } from '../finding.js';
+import { CheckFailed } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import { askEach, type NamedNode } from '../facts/node-queries.ts';
+import { formatNumber, type HealthFinding, queueName } from '../finding.ts';
 
 /** Adds to a disk alarm of one of these nodes what fills its disk: queues and logs. Other findings stay as they are. */
 export async function withDiskUse(finding: HealthFinding, nodes: readonly NamedNode[]): Promise<HealthFinding> {

@@ -1,17 +1,17 @@
-import type { Node } from '../../cluster/cluster.js';
-import { asUnknown, CliError, Interrupted } from '../../errors.js';
-import { type BrokerProbe, nodeBroker } from '../../machines/broker/broker-service.js';
-import { withoutColours } from '../../machines/containers/container-log.js';
-import type { Container } from '../../ssh/container.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { attempt, type DoctorItem, ok, skipped } from '../doctor-item.js';
-import { withoutResult } from '../facts/node-queries.js';
-import { type ClockOffset, clockOffset } from './clock.js';
-import { type DeadContainer, explainContainer, readConsoleTail } from './container.js';
-import { type Descriptors, descriptorsIn } from './descriptors.js';
-import { needrestartIn } from './needrestart.js';
-import { type StaleName, staleNameIn } from './own-name.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { asUnknown, CliError, Interrupted } from '../../errors.ts';
+import { type BrokerProbe, nodeBroker } from '../../machines/broker/broker-service.ts';
+import { withoutColours } from '../../machines/containers/container-log.ts';
+import type { Container } from '../../ssh/container.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { attempt, type DoctorItem, ok, skipped } from '../doctor-item.ts';
+import { withoutResult } from '../facts/node-queries.ts';
+import { type ClockOffset, clockOffset } from './clock.ts';
+import { type DeadContainer, explainContainer, readConsoleTail } from './container.ts';
+import { type Descriptors, descriptorsIn } from './descriptors.ts';
+import { needrestartIn } from './needrestart.ts';
+import { type StaleName, staleNameIn } from './own-name.ts';
 
 /** The facts about a node that could be collected from its machine. */
 export interface InspectedMachine {

@@ -1,17 +1,17 @@
-import { headOf } from '../../config/addresses.js';
-import { slowBootWarning } from '../../machines/broker/boot-time.js';
-import { commandOnMachine, commandToType, lines, startAdvice } from '../../text/advice.js';
-import { megabytes } from '../../text/quantities.js';
-import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../doctor-item.js';
-import { latestInLog } from '../facts/boot-failures.js';
-import { logExcerpt } from '../facts/crash-reasons.js';
-import { explainFailedBoot } from '../facts/failed-boot.js';
-import { withoutClientEntries } from '../facts/log-entries.js';
-import { checkMachineClock } from './clock.js';
-import { logCommand } from './container.js';
-import type { InspectedMachine, Layout } from './machine-inspection.js';
-import { deletedMetadata } from './metadata-files.js';
-import { describeNeedrestart } from './needrestart.js';
+import { headOf } from '../../config/addresses.ts';
+import { slowBootWarning } from '../../machines/broker/boot-time.ts';
+import { commandOnMachine, commandToType, lines, startAdvice } from '../../text/advice.ts';
+import { megabytes } from '../../text/quantities.ts';
+import { type Branch, type DoctorItem, failure, ok, skipped, warning } from '../doctor-item.ts';
+import { latestInLog } from '../facts/boot-failures.ts';
+import { logExcerpt } from '../facts/crash-reasons.ts';
+import { explainFailedBoot } from '../facts/failed-boot.ts';
+import { withoutClientEntries } from '../facts/log-entries.ts';
+import { checkMachineClock } from './clock.ts';
+import { logCommand } from './container.ts';
+import type { InspectedMachine, Layout } from './machine-inspection.ts';
+import { deletedMetadata } from './metadata-files.ts';
+import { describeNeedrestart } from './needrestart.ts';
 
 /** Reports from the machine's facts whether the node can run, whether it runs, and its latest logged errors. */
 export function checkMachine(node: string, machine: InspectedMachine): Branch {

@@ -1,10 +1,10 @@
-import type { ClusterNode } from '../../api/nodes.js';
-import { CheckFailed } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { askEach, type NamedNode } from '../facts/node-queries.js';
-import { membersOf, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.js';
-import { formatNumber, type HealthFinding, notChecked, type Outcome, outcome } from '../finding.js';
-import { limitScript, readMachineOnce } from './clock.js';
+import type { ClusterNode } from '../../api/nodes.ts';
+import { CheckFailed } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { askEach, type NamedNode } from '../facts/node-queries.ts';
+import { membersOf, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.ts';
+import { formatNumber, type HealthFinding, notChecked, type Outcome, outcome } from '../finding.ts';
+import { limitScript, readMachineOnce } from './clock.ts';
 
 /** Finds members that the kernel would kill before their memory alarm. */
 export async function checkMemoryLimits({ nodes, apiOnly }: Snapshot): Promise<Outcome> {

@@ -1,7 +1,7 @@
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { CheckFailed } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { commandToType, lines } from '../../text/advice.js';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { commandToType, lines } from '../../text/advice.ts';
 
 /** Describes a node whose metadata store has lost its files (see src/cluster/prepare-join.ts), and how to save it. */
 export function deletedMetadata(node: string): { readonly problem: string; readonly advice: string } {

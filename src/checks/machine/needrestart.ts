@@ -1,5 +1,5 @@
-import { commandToType, lines } from '../../text/advice.js';
-import type { Wording } from '../finding.js';
+import { commandToType, lines } from '../../text/advice.ts';
+import type { Wording } from '../finding.ts';
 
 /** Reads the line of scripts/needrestart.sh: the unit that needrestart would restart, or `unknown`. */
 export const needrestartIn = (output: string): string | undefined => /^Needrestart=(\S+)$/m.exec(output)?.[1];

@@ -1,5 +1,5 @@
-import { hostOf } from '../../config/addresses.js';
-import { containerOfNode } from '../../text/advice.js';
+import { hostOf } from '../../config/addresses.ts';
+import { containerOfNode } from '../../text/advice.ts';
 
 /** What is wrong if a node's host name does not lead to its own machine. */
 export interface StaleName {

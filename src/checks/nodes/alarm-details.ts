@@ -1,17 +1,17 @@
-import { consumerItems } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { getNodeWithMemory } from '../../api/nodes.js';
-import { type Queue, queueItems } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { collectItems } from '../../async/items.js';
-import { memoryCategories } from '../../status/node-status.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { megabytes } from '../../text/quantities.js';
-import { connectionsOf, isBlocked, ownerOf } from '../facts/connections.js';
-import { statisticsOff } from '../facts/missing-data.js';
-import { askEach } from '../facts/node-queries.js';
-import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
-import { formatNumber, type HealthFinding, joinNames, queueName } from '../finding.js';
+import { consumerItems } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getNodeWithMemory } from '../../api/nodes.ts';
+import { type Queue, queueItems } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { collectItems } from '../../async/items.ts';
+import { memoryCategories } from '../../status/node-status.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { megabytes } from '../../text/quantities.ts';
+import { connectionsOf, isBlocked, ownerOf } from '../facts/connections.ts';
+import { statisticsOff } from '../facts/missing-data.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.ts';
+import { formatNumber, type HealthFinding, joinNames, queueName } from '../finding.ts';
 
 /** Adds to an alarm the consumers that it blocks, and to a memory alarm what is large. Other findings stay as they are. */
 export async function withAlarmDetails(finding: HealthFinding, snapshot: Snapshot): Promise<HealthFinding> {

@@ -1,9 +1,9 @@
-import { asUnknown } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
-import type { NamedNode } from '../facts/node-queries.js';
-import type { BrokenListener } from '../facts/tls-listeners.js';
-import type { HealthFinding } from '../finding.js';
+import { asUnknown } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import type { NamedNode } from '../facts/node-queries.ts';
+import type { BrokenListener } from '../facts/tls-listeners.ts';
+import type { HealthFinding } from '../finding.ts';
 
 /** Reports TLS listeners that break the handshake. With `asksNode`, the node tool says whether the key is the cause. */
 export async function judgeBrokenListeners(

@@ -1,8 +1,8 @@
-import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
-import { expiringInFiles, type StoredCertificate } from '../facts/certificate-files.js';
-import { eachNode } from '../facts/node-queries.js';
-import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
-import { type ReachedListener, reachTlsListeners } from '../facts/tls-listeners.js';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import { expiringInFiles, type StoredCertificate } from '../facts/certificate-files.ts';
+import { eachNode } from '../facts/node-queries.ts';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.ts';
+import { type ReachedListener, reachTlsListeners } from '../facts/tls-listeners.ts';
 import {
   type HealthFinding,
   levelOf,
@@ -11,8 +11,8 @@ import {
   type Outcome,
   outcome,
   type Thresholds,
-} from '../finding.js';
-import { judgeBrokenListeners } from './broken-listeners.js';
+} from '../finding.ts';
+import { judgeBrokenListeners } from './broken-listeners.ts';
 
 /** Finds TLS listeners that break the handshake, and served or stored certificates that have expired or expire soon. */
 export async function checkCertificates(snapshot: Snapshot): Promise<Outcome> {

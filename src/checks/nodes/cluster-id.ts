@@ -1,14 +1,14 @@
 // With Khepri, a node that has booted empty can become a follower of its old cluster and keep the start of its own log.
 // It then looks like a member, but lacks the oldest users, queues and bindings. Only its cluster id shows that.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { getGlobalParameter } from '../../api/parameters.js';
-import { asUnknown, CheckFailed, NotPermitted } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { askEach, type NamedNode } from '../facts/node-queries.js';
-import { answering, membersOf, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, joinNames, type Outcome, outcome } from '../finding.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import { asUnknown, CheckFailed, NotPermitted } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { askEach, type NamedNode } from '../facts/node-queries.ts';
+import { answering, membersOf, type Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, joinNames, type Outcome, outcome } from '../finding.ts';
 
 /** The cluster id in a node's own metadata store. Undefined if the node does not tell it to this user. */
 export const readClusterId = (api: ManagementApi): Promise<string | undefined> => askId(api).catch(asUnknown);

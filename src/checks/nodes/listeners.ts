@@ -1,14 +1,14 @@
-import { healthCheckIfSupported } from '../../api/health.js';
-import { path } from '../../api/management-api.js';
-import { getEffectiveConfiguration } from '../../api/nodes.js';
-import { isTcp, type Listener, listenerPlace } from '../../api/overview.js';
-import { listenersViaTool } from '../../cluster/discovery.js';
-import { CheckFailed, NotFound } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { settingsOfTerms } from '../../versions/config-settings.js';
-import { eachNode } from '../facts/node-queries.js';
-import type { AnsweringNode, Snapshot } from '../facts/snapshot.js';
-import type { HealthFinding, Outcome } from '../finding.js';
+import { healthCheckIfSupported } from '../../api/health.ts';
+import { path } from '../../api/management-api.ts';
+import { getEffectiveConfiguration } from '../../api/nodes.ts';
+import { isTcp, type Listener, listenerPlace } from '../../api/overview.ts';
+import { listenersViaTool } from '../../cluster/discovery.ts';
+import { CheckFailed, NotFound } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { settingsOfTerms } from '../../versions/config-settings.ts';
+import { eachNode } from '../facts/node-queries.ts';
+import type { AnsweringNode, Snapshot } from '../facts/snapshot.ts';
+import type { HealthFinding, Outcome } from '../finding.ts';
 
 /** Finds configured ports and Unix sockets on which a node does not listen. */
 export const checkListeners = (snapshot: Snapshot): Promise<Outcome> =>

@@ -1,4 +1,4 @@
-import { commandToType, containerOfNode } from '../../text/advice.js';
+import { commandToType, containerOfNode } from '../../text/advice.ts';
 
 type Names = readonly string[];
 

@@ -1,9 +1,9 @@
-import type { ClusterNode } from '../../api/nodes.js';
-import type { Overview } from '../../api/overview.js';
-import { commandToType, startAdvice } from '../../text/advice.js';
-import { firstNode, type NamedNode } from '../facts/node-queries.js';
-import { answering, membersOf, ownView, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.js';
-import { drainedNodes, type NodeView, viewsOf } from '../facts/views.js';
+import type { ClusterNode } from '../../api/nodes.ts';
+import type { Overview } from '../../api/overview.ts';
+import { commandToType, startAdvice } from '../../text/advice.ts';
+import { firstNode, type NamedNode } from '../facts/node-queries.ts';
+import { answering, membersOf, ownView, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.ts';
+import { drainedNodes, type NodeView, viewsOf } from '../facts/views.ts';
 import {
   type HealthFinding,
   joinNames,
@@ -12,8 +12,8 @@ import {
   type Outcome,
   outcome,
   subjectsNamed,
-} from '../finding.js';
-import { checkReach, hangingAdvice, hangs, withDescriptors } from './reach.js';
+} from '../finding.ts';
+import { checkReach, hangingAdvice, hangs, withDescriptors } from './reach.ts';
 
 /** Compares the nodes' views to find membership conflicts and nodes that are down, partitioned or drained. */
 export async function checkMembership(snapshot: Snapshot): Promise<Outcome> {

@@ -1,10 +1,10 @@
-import { ApiUnavailable, NoConnectionInTime } from '../../api/errors.js';
-import { hasMajority } from '../../cluster/sight.js';
-import { asUnknown, NotPermitted, TimedOut } from '../../errors.js';
-import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../../text/advice.js';
-import { answering, type NodeAnswers, rowOf, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, joinNames, type Outcome, outcome } from '../finding.js';
-import { areUsedUp, describeUsedUp, readDescriptors } from '../machine/descriptors.js';
+import { ApiUnavailable, NoConnectionInTime } from '../../api/errors.ts';
+import { hasMajority } from '../../cluster/sight.ts';
+import { asUnknown, NotPermitted, TimedOut } from '../../errors.ts';
+import { commandOnMachine, commandToType, containerOfNode, lines, startAdvice } from '../../text/advice.ts';
+import { answering, type NodeAnswers, rowOf, type Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, joinNames, type Outcome, outcome } from '../finding.ts';
+import { areUsedUp, describeUsedUp, readDescriptors } from '../machine/descriptors.ts';
 
 /**
  * Finds members that do not answer although no peer reports them as out. If no node answers, reports them all. If some

@@ -1,12 +1,12 @@
-import type { ClusterNode } from '../../api/nodes.js';
-import { asRecord } from '../../api/shapes.js';
-import type { ThresholdName } from '../../config/health-thresholds.js';
-import { CheckFailed, NotOverHttp } from '../../errors.js';
-import type { Alarm } from '../../status/cluster-status.js';
-import { getAlarms } from '../../status/node-check.js';
-import { commandToType, containerOfNode, lines } from '../../text/advice.js';
-import { askNodeToolOrThrow, eachNode, type NamedNode } from '../facts/node-queries.js';
-import { membersOf, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.js';
+import type { ClusterNode } from '../../api/nodes.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { ThresholdName } from '../../config/health-thresholds.ts';
+import { CheckFailed, NotOverHttp } from '../../errors.ts';
+import type { Alarm } from '../../status/cluster-status.ts';
+import { getAlarms } from '../../status/node-check.ts';
+import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
+import { askNodeToolOrThrow, eachNode, type NamedNode } from '../facts/node-queries.ts';
+import { membersOf, rowOf, type Snapshot, whyUnreported } from '../facts/snapshot.ts';
 import {
   type CheckName,
   formatNumber,
@@ -17,7 +17,7 @@ import {
   type Outcome,
   outcome,
   thresholdText,
-} from '../finding.js';
+} from '../finding.ts';
 
 /** Deduplicates the alarms, because each node reports those of the whole cluster. */
 async function checkClusterAlarms(snapshot: Snapshot): Promise<Outcome> {

@@ -1,7 +1,7 @@
-import { commandToType, usesContainers } from '../../text/advice.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import type { Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../finding.js';
+import { commandToType, usesContainers } from '../../text/advice.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import type { Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, type Outcome, outcome, subjectsNamed } from '../finding.ts';
 
 /** Nodes that run different versions of RabbitMQ or of Erlang. */
 export async function checkVersions({ nodes }: Snapshot): Promise<Outcome> {

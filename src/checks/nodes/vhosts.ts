@@ -1,12 +1,12 @@
-import { path } from '../../api/management-api.js';
-import { listVhosts, type Vhost } from '../../api/vhosts.js';
-import { isProbeVhost } from '../../cluster/probe-names.js';
-import { unlistedVhostsGap, wholeHealthCheck } from '../../cluster/visibility.js';
-import { CheckFailed } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { eachNode, firstNode, type NamedNode } from '../facts/node-queries.js';
-import { askedDirectly, rowOf, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, joinNames, mergeOutcomes, type Outcome, subjectsNamed } from '../finding.js';
+import { path } from '../../api/management-api.ts';
+import { listVhosts, type Vhost } from '../../api/vhosts.ts';
+import { isProbeVhost } from '../../cluster/probe-names.ts';
+import { unlistedVhostsGap, wholeHealthCheck } from '../../cluster/visibility.ts';
+import { CheckFailed } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { eachNode, firstNode, type NamedNode } from '../facts/node-queries.ts';
+import { askedDirectly, rowOf, type Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, joinNames, mergeOutcomes, type Outcome, subjectsNamed } from '../finding.ts';
 
 /** Asks each node. For nodes that cannot be asked directly, uses the states that any node reports for all. */
 export async function checkVhostsOfCluster(snapshot: Snapshot): Promise<Outcome> {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { commandToType, commandToWrite, lines, settingFileName } from '../../text/advice.js';
-import { type Verdict, withAdvice } from './verdict.js';
+import { commandToType, commandToWrite, lines, settingFileName } from '../../text/advice.ts';
+import { type Verdict, withAdvice } from './verdict.ts';
 
 export interface Rollout {
   /** Returns the line that installs a local file on the nodes. Default: a rolling restart. */

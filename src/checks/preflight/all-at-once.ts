@@ -1,15 +1,15 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
-import { CheckFailed } from '../../errors.js';
-import { type CountedQueue, type CountRequest, countMessages } from '../../queues/message-counts.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { commandToType } from '../../text/advice.js';
-import { joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.js';
-import { hasStaleMirror } from '../queue-health/mirrors.js';
-import type { MemberSurvey } from '../survey/survey.js';
-import { disk } from './capacity.js';
-import { ownInstallation, reach } from './reach.js';
-import { answeringMembers, blocker, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { CheckFailed } from '../../errors.ts';
+import { type CountedQueue, type CountRequest, countMessages } from '../../queues/message-counts.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { commandToType } from '../../text/advice.ts';
+import { joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.ts';
+import { hasStaleMirror } from '../queue-health/mirrors.ts';
+import type { MemberSurvey } from '../survey/survey.ts';
+import { disk } from './capacity.ts';
+import { ownInstallation, reach } from './reach.ts';
+import { answeringMembers, blocker, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** Returns the members on a node's machine. The first one installs the packages and keeps the copy of the data. */
 export function onMachineOf(name: string, members: readonly MemberSurvey[]): readonly MemberSurvey[] {

@@ -1,6 +1,6 @@
-import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { messagesText } from '../../queues/message-counts.js';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { messagesText } from '../../queues/message-counts.ts';
 import {
   type Backlog,
   type BacklogRequest,
@@ -9,11 +9,11 @@ import {
   findBacklogs,
   mayHaveBacklog,
   type Stop,
-} from '../../queues/stop-losses.js';
-import type { NamedNode } from '../facts/node-queries.js';
-import { joinTexts, queueName, queueSubjects } from '../finding.js';
-import { pendingMembers } from '../survey/survey.js';
-import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
+} from '../../queues/stop-losses.ts';
+import type { NamedNode } from '../facts/node-queries.ts';
+import { joinTexts, queueName, queueSubjects } from '../finding.ts';
+import { pendingMembers } from '../survey/survey.ts';
+import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.ts';
 
 /** Blocks if the run would delete waiting messages. `nodes` replaces the members that get a turn. */
 export const backlogOf =

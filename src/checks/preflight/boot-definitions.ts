@@ -2,30 +2,30 @@
 // policies, and the node does not start if it refuses one object.
 
 import { posix } from 'node:path';
-import { type Fields, objectKinds } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { isCorrected } from '../../definitions/boot/correct.js';
-import { kindSpecs, listOf } from '../../definitions/document.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { isWindows } from '../../system/platform.js';
-import { commandHere, commandToType, lines } from '../../text/advice.js';
-import { quoteWords } from '../../text/quote.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
-import { joinNames } from '../finding.js';
+import { type Fields, objectKinds } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { isCorrected } from '../../definitions/boot/correct.ts';
+import { kindSpecs, listOf } from '../../definitions/document.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { isWindows } from '../../system/platform.ts';
+import { commandHere, commandToType, lines } from '../../text/advice.ts';
+import { quoteWords } from '../../text/quote.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { findRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
+import { joinNames } from '../finding.ts';
 import {
   type BootingNode,
   type BootSurvey,
   bootSettingsOf,
   type SharedBootFile,
   surveyBootDefinitions,
-} from '../survey/boot-definitions.js';
-import { pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { bindingName, sourceTypeAdder } from '../topology/live-definitions.js';
-import { isPermitted } from './features.js';
+} from '../survey/boot-definitions.ts';
+import { pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.ts';
+import { bindingName, sourceTypeAdder } from '../topology/live-definitions.ts';
+import { isPermitted } from './features.ts';
 import {
   answeringMembers,
   blocker,
@@ -34,7 +34,7 @@ import {
   toVerdicts,
   type Verdict,
   withAdvice,
-} from './verdict.js';
+} from './verdict.ts';
 
 /**
  * Checks that the nodes can boot with their definitions, and that these keep the default queue types. `planned` has the

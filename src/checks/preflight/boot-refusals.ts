@@ -1,21 +1,21 @@
 // A booting node compares its settings with the cluster's data. A trial boot is isolated, so it cannot see these refusals.
 
-import { listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../../api/feature-flags.js';
-import { listVhostLimits } from '../../api/limits.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies } from '../../api/policies.js';
-import { listQueueRecords } from '../../api/queues.js';
-import { listOf } from '../../definitions/document.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { permitKey, permitOf, type Setting, settingsOf } from '../../versions/config-settings.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { featuresCheckedAtBoot, isDenied } from '../../versions/version-requirements.js';
-import type { NamedNode } from '../facts/node-queries.js';
-import { joinNames, queueName, queueNames } from '../finding.js';
-import { bootSettingsOf, surveyBootDefinitions } from '../survey/boot-definitions.js';
-import { pendingMembers, sourceVersion, targetVersion } from '../survey/survey.js';
-import { stopOf } from './backlog.js';
-import { answeringMembers, blocker, type Check, type RunFinding, toVerdicts } from './verdict.js';
+import { listDeprecatedFeatures, listUsedDeprecatedFeatures } from '../../api/feature-flags.ts';
+import { listVhostLimits } from '../../api/limits.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { listQueueRecords } from '../../api/queues.ts';
+import { listOf } from '../../definitions/document.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { permitKey, permitOf, type Setting, settingsOf } from '../../versions/config-settings.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { featuresCheckedAtBoot, isDenied } from '../../versions/version-requirements.ts';
+import type { NamedNode } from '../facts/node-queries.ts';
+import { joinNames, queueName, queueNames } from '../finding.ts';
+import { bootSettingsOf, surveyBootDefinitions } from '../survey/boot-definitions.ts';
+import { pendingMembers, sourceVersion, targetVersion } from '../survey/survey.ts';
+import { stopOf } from './backlog.ts';
+import { answeringMembers, blocker, type Check, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** Blocks if the cluster's data would keep a node from booting with the settings on its disk. */
 export const bootRefusals: Check = async (survey, options) => {

@@ -1,11 +1,11 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { ClusterNode } from '../../api/nodes.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { commandToType } from '../../text/advice.js';
-import { megabytes } from '../../text/quantities.js';
-import { hasFeature, seriesOf } from '../../versions/capabilities.js';
-import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.js';
+import type { ClusterNode } from '../../api/nodes.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { commandToType } from '../../text/advice.ts';
+import { megabytes } from '../../text/quantities.ts';
+import { hasFeature, seriesOf } from '../../versions/capabilities.ts';
+import { customDataBase, type MemberSurvey, pendingMembers, targetVersion } from '../survey/survey.ts';
 import {
   blocker,
   type Check,
@@ -14,7 +14,7 @@ import {
   type RunFinding,
   toVerdicts,
   warning,
-} from './verdict.js';
+} from './verdict.ts';
 
 /** Checks that the other nodes have enough memory and file descriptors to take over one node's load. */
 export const capacity: Check = ({ members }) => {

@@ -1,15 +1,15 @@
-import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.js';
-import { type CliError, TimedOut, Unavailable } from '../../errors.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { askEach } from '../facts/node-queries.js';
-import { joinNames } from '../finding.js';
-import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { changedDefinitions } from '../topology/changed-definitions.js';
-import { clientChangesBetween, findAffectedClients } from '../upgrade/clients.js';
-import { judgeDeclarations } from '../upgrade/declarations.js';
-import { finding, overridable } from '../upgrade/findings.js';
-import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.js';
+import { findMirroringPolicies, gainWarnings } from '../../definitions/mirroring-policies.ts';
+import { type CliError, TimedOut, Unavailable } from '../../errors.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { joinNames } from '../finding.ts';
+import { type MemberSurvey, sourceVersion, targetVersion } from '../survey/survey.ts';
+import { changedDefinitions } from '../topology/changed-definitions.ts';
+import { clientChangesBetween, findAffectedClients } from '../upgrade/clients.ts';
+import { judgeDeclarations } from '../upgrade/declarations.ts';
+import { finding, overridable } from '../upgrade/findings.ts';
+import { answeringMembers, type Check, type RunFinding, toVerdicts, uncheckedBlocker } from './verdict.ts';
 
 /** Blocks for connected clients that the target refuses, and warns about those that it treats differently. */
 export const clients: Check = async (survey, options) => {

@@ -1,21 +1,21 @@
-import type { Queue } from '../../api/queues.js';
-import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
-import { asUnknown } from '../../errors.js';
-import { messagesText } from '../../queues/message-counts.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import type { NamedNode } from '../facts/node-queries.js';
-import { viewFrom } from '../facts/views.js';
-import { type HealthFinding, joinNames, joinTexts, queueName, queueSubjects } from '../finding.js';
-import { checkDeadReplicas, takeInventory, withDeadReplicas } from '../inventory/inventory.js';
-import { memberMissing } from '../inventory/texts.js';
-import { compareClusterIds } from '../nodes/cluster-id.js';
-import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../nodes/lost-majority.js';
-import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.js';
-import { alarmFinding, clusterAlarms } from '../nodes/resources.js';
-import { checkVhosts } from '../nodes/vhosts.js';
-import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queue-health/mirrors.js';
-import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queue-health/queues.js';
+import type { Queue } from '../../api/queues.ts';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.ts';
+import { asUnknown } from '../../errors.ts';
+import { messagesText } from '../../queues/message-counts.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import type { NamedNode } from '../facts/node-queries.ts';
+import { viewFrom } from '../facts/views.ts';
+import { type HealthFinding, joinNames, joinTexts, queueName, queueSubjects } from '../finding.ts';
+import { checkDeadReplicas, takeInventory, withDeadReplicas } from '../inventory/inventory.ts';
+import { memberMissing } from '../inventory/texts.ts';
+import { compareClusterIds } from '../nodes/cluster-id.ts';
+import { goneForGoodAdvice, hasLostMajority, lostMajorityMessage } from '../nodes/lost-majority.ts';
+import { checkMaintenance, compareViews, type Disagreement, disagreementFinding } from '../nodes/membership.ts';
+import { alarmFinding, clusterAlarms } from '../nodes/resources.ts';
+import { checkVhosts } from '../nodes/vhosts.ts';
+import { addMirrorsAdvice, mirrorCritical, syncCommands, syncsAutomatically } from '../queue-health/mirrors.ts';
+import { isLeaderless, leaderlessFinding, withoutElectedLeader } from '../queue-health/queues.ts';
 import {
   type CriticalQueue,
   checkMetadataStore,
@@ -23,13 +23,13 @@ import {
   initialSyncPending,
   metadataGroupProblem,
   metadataStoreFinding,
-} from '../queue-health/quorum.js';
-import { replicaAdvice } from '../queue-health/replica-commands.js';
-import { joinQueues } from '../queue-list.js';
-import { isUnreplicated } from '../survey/exposed-consumers.js';
-import { askForPlan } from '../survey/plan-questions.js';
-import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.js';
-import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.js';
+} from '../queue-health/quorum.ts';
+import { replicaAdvice } from '../queue-health/replica-commands.ts';
+import { joinQueues } from '../queue-list.ts';
+import { isUnreplicated } from '../survey/exposed-consumers.ts';
+import { askForPlan } from '../survey/plan-questions.ts';
+import { copiesIn, type MembershipChange, majorityOf, queuesWithoutSpare, queueTitle } from '../survey/queue-copies.ts';
+import { knowsPartitions, type MemberSurvey, needsMajority, pendingMembers, type Survey } from '../survey/survey.ts';
 import {
   answeringMembers,
   asBlocker,
@@ -43,7 +43,7 @@ import {
   type RunFinding,
   toVerdicts,
   warning,
-} from './verdict.js';
+} from './verdict.ts';
 
 /** Checks that every node reports the same members, all running, none partitioned or drained. */
 export const membership: Check = async (survey) => {

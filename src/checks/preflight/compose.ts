@@ -1,18 +1,18 @@
 import { createHash } from 'node:crypto';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, CliError, Interrupted } from '../../errors.js';
-import { askEngine, type ContainerFacts, inspectContainer } from '../../machines/broker/container-broker.js';
-import { engineOf } from '../../machines/containers/docker.js';
-import { hasImage } from '../../machines/packages/compose.js';
-import { type ComposeConfig, ComposeProject } from '../../machines/packages/compose-project.js';
-import { versionInTag, versionVariable } from '../../machines/packages/image-tag.js';
-import type { Container } from '../../ssh/container.js';
-import { commandOnEngine, lines } from '../../text/advice.js';
-import { pluginsOf } from '../../versions/config-rules.js';
-import { joinNames, messageOf } from '../finding.js';
-import { readNodePlugins } from '../survey/node-plugins.js';
-import { type MemberSurvey, pendingMembers } from '../survey/survey.js';
-import { blocker, type Check, errorBlocker, notChecked, type RunFinding, toVerdicts, warning } from './verdict.js';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, CliError, Interrupted } from '../../errors.ts';
+import { askEngine, type ContainerFacts, inspectContainer } from '../../machines/broker/container-broker.ts';
+import { engineOf } from '../../machines/containers/docker.ts';
+import { hasImage } from '../../machines/packages/compose.ts';
+import { type ComposeConfig, ComposeProject } from '../../machines/packages/compose-project.ts';
+import { versionInTag, versionVariable } from '../../machines/packages/image-tag.ts';
+import type { Container } from '../../ssh/container.ts';
+import { commandOnEngine, lines } from '../../text/advice.ts';
+import { pluginsOf } from '../../versions/config-rules.ts';
+import { joinNames, messageOf } from '../finding.ts';
+import { readNodePlugins } from '../survey/node-plugins.ts';
+import { type MemberSurvey, pendingMembers } from '../survey/survey.ts';
+import { blocker, type Check, errorBlocker, notChecked, type RunFinding, toVerdicts, warning } from './verdict.ts';
 
 /** Checks that Compose would give each container the new image, and take nothing away from it. */
 export const compose: Check = async (survey, options) => {

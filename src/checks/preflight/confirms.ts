@@ -1,8 +1,8 @@
-import { CliError, Interrupted } from '../../errors.js';
-import { joinNames } from '../finding.js';
-import { pendingMembers } from '../survey/survey.js';
-import { findUnconfirmedPublishers } from '../upgrade/unconfirmed-publishers.js';
-import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.js';
+import { CliError, Interrupted } from '../../errors.ts';
+import { joinNames } from '../finding.ts';
+import { pendingMembers } from '../survey/survey.ts';
+import { findUnconfirmedPublishers } from '../upgrade/unconfirmed-publishers.ts';
+import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.ts';
 
 /** Names the steady publishers whose messages the stop of a node can drop. */
 export const confirms: Check = async (survey, options) => {

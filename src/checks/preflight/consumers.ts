@@ -1,14 +1,14 @@
-import { asUnknown } from '../../errors.js';
-import { joinNames, queueName, type Subject } from '../finding.js';
+import { asUnknown } from '../../errors.ts';
+import { joinNames, queueName, type Subject } from '../finding.ts';
 import {
   clientText,
   consumerTexts,
   exposedIn,
   isUnreplicated,
   listSubscriptions,
-} from '../survey/exposed-consumers.js';
-import { pendingMembers } from '../survey/survey.js';
-import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.js';
+} from '../survey/exposed-consumers.ts';
+import { pendingMembers } from '../survey/survey.ts';
+import { answeringMembers, type Check, notChecked, toVerdicts } from './verdict.ts';
 
 /** Names the consumers that the run cancels when it stops these nodes. Default: all that get a turn. */
 export const consumersOf =

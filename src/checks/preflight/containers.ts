@@ -1,11 +1,11 @@
-import { flagsOf } from '../../cluster/stored-runs/command-line.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import type { Container } from '../../ssh/container.js';
-import { commandOnEngine, commandToType, lines } from '../../text/advice.js';
-import type { ManagedBroker } from './reach.js';
-import type { RunFinding } from './verdict.js';
+import { flagsOf } from '../../cluster/stored-runs/command-line.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import type { Container } from '../../ssh/container.ts';
+import { commandOnEngine, commandToType, lines } from '../../text/advice.ts';
+import type { ManagedBroker } from './reach.ts';
+import type { RunFinding } from './verdict.ts';
 
 /** Says what to do instead of a run that would have to stop or start a pod. */
 export function insteadOnPods(

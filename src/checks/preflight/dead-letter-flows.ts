@@ -1,15 +1,15 @@
 // RabbitMQ counts no dead letters for a queue, so their flow is inferred.
 
-import { type ManagementApi, path } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord, streamItems } from '../../api/shapes.js';
-import { countMessages } from '../../queues/message-counts.js';
-import { isAtLeastOnce } from '../../queues/quorum/settings.js';
-import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
-import { flowCounters, sampleQuery, samplesOf } from '../facts/flows.js';
-import { keepsDropping } from '../queue-health/queue-flow.js';
-import { queueKey } from '../survey/queue-copies.js';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord, streamItems } from '../../api/shapes.ts';
+import { countMessages } from '../../queues/message-counts.ts';
+import { isAtLeastOnce } from '../../queues/quorum/settings.ts';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
+import { reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
+import { flowCounters, sampleQuery, samplesOf } from '../facts/flows.ts';
+import { keepsDropping } from '../queue-health/queue-flow.ts';
+import { queueKey } from '../survey/queue-copies.ts';
 
 /**
  * Returns those of `sources` that are dead-lettering now, and whose dead letters depend on one of the `disturbed` queues.

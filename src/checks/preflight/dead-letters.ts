@@ -1,20 +1,20 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies } from '../../api/policies.js';
-import type { Queue } from '../../api/queues.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { asUnknown } from '../../errors.js';
-import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { reasonToStay } from '../../queues/quorum/convert.js';
-import { currentPolicy, withDefaults } from '../../queues/quorum/policies.js';
-import { atLeastOnce, atLeastOncePrice, isAtLeastOnce } from '../../queues/quorum/settings.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { isShortLived, queueSubjects } from '../finding.js';
-import { joinQueues } from '../queue-list.js';
-import { isUnreplicated } from '../survey/exposed-consumers.js';
-import { pendingMembers, sourceVersion } from '../survey/survey.js';
-import { findDeadLetterFlows, mayLoseDeadLetters } from './dead-letter-flows.js';
-import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies } from '../../api/policies.ts';
+import type { Queue } from '../../api/queues.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { asUnknown } from '../../errors.ts';
+import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
+import { reasonToStay } from '../../queues/quorum/convert.ts';
+import { currentPolicy, withDefaults } from '../../queues/quorum/policies.ts';
+import { atLeastOnce, atLeastOncePrice, isAtLeastOnce } from '../../queues/quorum/settings.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { isShortLived, queueSubjects } from '../finding.ts';
+import { joinQueues } from '../queue-list.ts';
+import { isUnreplicated } from '../survey/exposed-consumers.ts';
+import { pendingMembers, sourceVersion } from '../survey/survey.ts';
+import { findDeadLetterFlows, mayLoseDeadLetters } from './dead-letter-flows.ts';
+import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.ts';
 
 interface Scope {
   /** The nodes that stop, in place of the members that get a turn. */

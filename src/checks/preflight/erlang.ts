@@ -1,9 +1,9 @@
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.js';
-import { commandToType } from '../../text/advice.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { lastKnownPatchBefore } from '../../versions/upgrade-path.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.ts';
+import { commandToType } from '../../text/advice.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import { lastKnownPatchBefore } from '../../versions/upgrade-path.ts';
 import {
   erlangRange,
   erlangReach,
@@ -11,9 +11,9 @@ import {
   isErlangSupported,
   majorOf,
   unmetErlangMinimum,
-} from '../../versions/version-requirements.js';
-import { type MemberSurvey, pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.js';
-import { blocker, type Check, type RunFinding, toVerdicts, warning } from './verdict.js';
+} from '../../versions/version-requirements.ts';
+import { type MemberSurvey, pendingMembers, type Survey, sourceVersion, targetVersion } from '../survey/survey.ts';
+import { blocker, type Check, type RunFinding, toVerdicts, warning } from './verdict.ts';
 
 /**
  * Checks the Erlang version that will run the broker: installed by the run, or already on disk but not yet started.

@@ -1,15 +1,15 @@
-import type { Consumer } from '../../api/connections.js';
-import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
-import { asUnknown } from '../../errors.js';
-import { comparePackageVersions } from '../../machines/packages/package-manager.js';
-import { commandToType, lines, migrationAdvice } from '../../text/advice.js';
-import { lastWithMirrors } from '../../versions/capabilities.js';
-import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.js';
-import { deniedSince, isDenied, unreportedFeatures } from '../../versions/version-requirements.js';
-import { askEach } from '../facts/node-queries.js';
+import type { Consumer } from '../../api/connections.ts';
+import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.ts';
+import { asUnknown } from '../../errors.ts';
+import { comparePackageVersions } from '../../machines/packages/package-manager.ts';
+import { commandToType, lines, migrationAdvice } from '../../text/advice.ts';
+import { lastWithMirrors } from '../../versions/capabilities.ts';
+import { permitKey, permitOf, settingsOf } from '../../versions/config-settings.ts';
+import { deniedSince, isDenied, unreportedFeatures } from '../../versions/version-requirements.ts';
+import { askEach } from '../facts/node-queries.ts';
 import {
   checkStableFlags,
   enableFlagsText,
@@ -18,9 +18,9 @@ import {
   type LoggedFeature,
   loggedFeatures,
   reportedFeatures,
-} from '../features/features.js';
-import { judgeRiskyFlag, mayHaveOldQueues } from '../features/old-queues.js';
-import { type HealthFinding, joinNames, queueName } from '../finding.js';
+} from '../features/features.ts';
+import { judgeRiskyFlag, mayHaveOldQueues } from '../features/old-queues.ts';
+import { type HealthFinding, joinNames, queueName } from '../finding.ts';
 import {
   type MemberSurvey,
   pendingMembers,
@@ -28,14 +28,14 @@ import {
   type Survey,
   sourceVersion,
   targetVersion,
-} from '../survey/survey.js';
-import { oldAddressClients, oldAddressesText } from '../upgrade/clients.js';
-import { isKhepri, judgeFlags, khepriOffText } from '../upgrade/cluster.js';
-import { becomesDenied, levelOfUse, prefetchText } from '../upgrade/deprecations.js';
-import { finding, overridable } from '../upgrade/findings.js';
-import { listGlobalPrefetch } from './global-prefetch.js';
-import { flagMembersOf } from './khepri.js';
-import { answeringMembers, type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.js';
+} from '../survey/survey.ts';
+import { oldAddressClients, oldAddressesText } from '../upgrade/clients.ts';
+import { isKhepri, judgeFlags, khepriOffText } from '../upgrade/cluster.ts';
+import { becomesDenied, levelOfUse, prefetchText } from '../upgrade/deprecations.ts';
+import { finding, overridable } from '../upgrade/findings.ts';
+import { listGlobalPrefetch } from './global-prefetch.ts';
+import { flagMembersOf } from './khepri.ts';
+import { answeringMembers, type Check, missingDataBlockers, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** Checks that all stable feature flags, and those that the target version requires, are enabled. */
 export const flags: Check = async (survey, options) => {

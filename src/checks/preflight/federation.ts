@@ -1,17 +1,17 @@
-import { listFederationLinks } from '../../api/links.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listNodes } from '../../api/nodes.js';
-import { getOverview } from '../../api/overview.js';
-import { getGlobalParameter } from '../../api/parameters.js';
-import { listPolicies, type Policy } from '../../api/policies.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { hiddenVhostsGap } from '../../cluster/visibility.js';
-import { asUnknown, CliError } from '../../errors.js';
-import { cleanupKey, type ExchangeLink, listExchangeLinks } from '../../queues/rules/exchange-links.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
-import { joinNames, queueName, type Subject } from '../finding.js';
-import { notChecked, type RunFinding, toVerdicts, uncheckedBlocker, type Verdict } from './verdict.js';
+import { listFederationLinks } from '../../api/links.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { getOverview } from '../../api/overview.ts';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import { listPolicies, type Policy } from '../../api/policies.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { hiddenVhostsGap } from '../../cluster/visibility.ts';
+import { asUnknown, CliError } from '../../errors.ts';
+import { cleanupKey, type ExchangeLink, listExchangeLinks } from '../../queues/rules/exchange-links.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import { joinNames, queueName, type Subject } from '../finding.ts';
+import { notChecked, type RunFinding, toVerdicts, uncheckedBlocker, type Verdict } from './verdict.ts';
 
 /** Blocks if a federated exchange would lose messages when the links on these nodes end. */
 export async function federation(api: ManagementApi, stopped: readonly QueryableMember[]): Promise<readonly Verdict[]> {

@@ -1,14 +1,14 @@
 // Each way with global prefetch has a price, so plans print all of them and choose none.
 
-import { type Channel, type Consumer, channelItems, consumerItems } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { collectItems } from '../../async/items.js';
-import { exactPatterns } from '../../queues/quorum/policies.js';
-import { lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { permitKey } from '../../versions/config-settings.js';
-import { type Rollout, settingsCommands } from './advised-settings.js';
-import type { Verdict } from './verdict.js';
+import { type Channel, type Consumer, channelItems, consumerItems } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { collectItems } from '../../async/items.ts';
+import { exactPatterns } from '../../queues/quorum/policies.ts';
+import { lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { permitKey } from '../../versions/config-settings.ts';
+import { type Rollout, settingsCommands } from './advised-settings.ts';
+import type { Verdict } from './verdict.ts';
 
 export const permitGlobalQos = `${permitKey('global_qos')} = true`;
 export const denyGlobalQos = `${permitKey('global_qos')} = false`;

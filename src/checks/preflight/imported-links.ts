@@ -1,7 +1,7 @@
-import { importLosses } from '../../definitions/import-losses.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { uncheckedBlocker, type Verdict } from './verdict.js';
+import { importLosses } from '../../definitions/import-losses.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { uncheckedBlocker, type Verdict } from './verdict.ts';
 
 /** Blocks a run whose import has links that read elsewhere, or bindings that have lost a void value. */
 export async function importedLinkVerdicts(...input: Parameters<typeof importLosses>): Promise<readonly Verdict[]> {

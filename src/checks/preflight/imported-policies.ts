@@ -1,15 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { printJson } from '../../api/json.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { DefinedObjects } from '../../definitions/defined-objects.js';
-import { factsOverHttp } from '../../definitions/policy-facts.js';
-import { judgeByFacts, type Loss, lossLines, policyWritesOf } from '../../definitions/policy-losses.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { exactPatterns } from '../../queues/quorum/policies.js';
-import { commandToType } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
-import { uncheckedBlocker, type Verdict } from './verdict.js';
+import { printJson } from '../../api/json.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { DefinedObjects } from '../../definitions/defined-objects.ts';
+import { factsOverHttp } from '../../definitions/policy-facts.ts';
+import { judgeByFacts, type Loss, lossLines, policyWritesOf } from '../../definitions/policy-losses.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { exactPatterns } from '../../queues/quorum/policies.ts';
+import { commandToType } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import { uncheckedBlocker, type Verdict } from './verdict.ts';
 
 /** Blocks a run whose import of these definitions would cost existing queues their messages or dead letter exchange. */
 export async function importedPolicyVerdicts(

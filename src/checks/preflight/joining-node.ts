@@ -1,13 +1,13 @@
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { isDown } from '../../machines/broker/broker-service.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature, seriesOf } from '../../versions/capabilities.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { joinNames, joinQueueNames } from '../finding.js';
-import { type JoiningNode, ownDefinitions } from '../survey/joining-and-leaving.js';
-import { runningVersions } from '../survey/survey.js';
-import { brokerFindings } from './reach.js';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { isDown } from '../../machines/broker/broker-service.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature, seriesOf } from '../../versions/capabilities.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { joinNames, joinQueueNames } from '../finding.ts';
+import { type JoiningNode, ownDefinitions } from '../survey/joining-and-leaving.ts';
+import { runningVersions } from '../survey/survey.ts';
+import { brokerFindings } from './reach.ts';
 import {
   answeringMembers,
   blocker,
@@ -17,7 +17,7 @@ import {
   type RunFinding,
   toVerdicts,
   warning,
-} from './verdict.js';
+} from './verdict.ts';
 
 type Checks = Readonly<Record<string, Check>>;
 

@@ -1,15 +1,15 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { getFullOverview } from '../../api/overview.js';
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { CheckFailed } from '../../errors.js';
-import { lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { askEach, type NamedNode } from '../facts/node-queries.js';
-import { type FlagMember, flagProblem, fromOverview, khepriProblem } from '../features/flag-guard.js';
-import { initialProgress, pendingMembers, type Survey, targetVersion } from '../survey/survey.js';
-import { finding } from '../upgrade/findings.js';
-import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getFullOverview } from '../../api/overview.ts';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { CheckFailed } from '../../errors.ts';
+import { lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { askEach, type NamedNode } from '../facts/node-queries.ts';
+import { type FlagMember, flagProblem, fromOverview, khepriProblem } from '../features/flag-guard.ts';
+import { initialProgress, pendingMembers, type Survey, targetVersion } from '../survey/survey.ts';
+import { finding } from '../upgrade/findings.ts';
+import { answeringMembers, type Check, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** With --khepri: checks that the migration to Khepri is safe on the target version. */
 export const khepri: Check = async (survey, options) => {

@@ -1,13 +1,13 @@
-import { messagesText, totalMessages } from '../../queues/message-counts.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { joinNames, joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.js';
-import { maxAdvisedCommands, replicaCommand } from '../queue-health/replica-commands.js';
-import type { LeavingNode } from '../survey/joining-and-leaving.js';
-import { blocksRemoval, isOnlyOn, isReplicated, type QueueCopies } from '../survey/queue-copies.js';
-import type { MemberSurvey } from '../survey/survey.js';
-import { backlogOf } from './backlog.js';
-import { consumersOf } from './consumers.js';
-import { deadLettersOf } from './dead-letters.js';
+import { messagesText, totalMessages } from '../../queues/message-counts.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { joinNames, joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.ts';
+import { maxAdvisedCommands, replicaCommand } from '../queue-health/replica-commands.ts';
+import type { LeavingNode } from '../survey/joining-and-leaving.ts';
+import { blocksRemoval, isOnlyOn, isReplicated, type QueueCopies } from '../survey/queue-copies.ts';
+import type { MemberSurvey } from '../survey/survey.ts';
+import { backlogOf } from './backlog.ts';
+import { consumersOf } from './consumers.ts';
+import { deadLettersOf } from './dead-letters.ts';
 import {
   blocker,
   type Check,
@@ -18,7 +18,7 @@ import {
   uncheckedBlocker,
   warning,
   withAdvice,
-} from './verdict.js';
+} from './verdict.ts';
 
 /** Checks for a leaving node and its queues. */
 export const leavingNodeChecks = (leaving: LeavingNode): Readonly<Record<string, Check>> => ({

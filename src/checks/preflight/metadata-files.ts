@@ -1,8 +1,8 @@
-import { hasKhepri } from '../../versions/khepri.js';
-import { askEach } from '../facts/node-queries.js';
-import { askForMetadataFiles, deletedMetadata } from '../machine/metadata-files.js';
-import { pendingMembers } from '../survey/survey.js';
-import { type Check, membersWith, notChecked, type RunFinding, toVerdicts } from './verdict.js';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { askForMetadataFiles, deletedMetadata } from '../machine/metadata-files.ts';
+import { pendingMembers } from '../survey/survey.ts';
+import { type Check, membersWith, notChecked, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** No node that the run stops has its metadata in deleted files. Other members with this fault get a warning. */
 export const metadataFiles: Check = async (survey, options) => {

@@ -1,5 +1,5 @@
-import { describeNeedrestart } from '../machine/needrestart.js';
-import { type Check, toVerdicts } from './verdict.js';
+import { describeNeedrestart } from '../machine/needrestart.ts';
+import { type Check, toVerdicts } from './verdict.ts';
 
 /** While a run has one node down, an unattended update can take another one. So every member counts. */
 export const needrestart: Check = ({ members }) =>

@@ -1,13 +1,13 @@
-import { tagHint } from '../../api/errors.js';
-import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { type BrokerProbe, isKnownDown } from '../../machines/broker/broker-service.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import type { Container } from '../../ssh/container.js';
-import { commandToType, lines } from '../../text/advice.js';
-import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.js';
-import { insteadOnContainers, insteadOnPods, stopHookWarning } from './containers.js';
-import { blocker, type Check, errorBlocker, type RunFinding, toVerdicts, warning } from './verdict.js';
+import { tagHint } from '../../api/errors.ts';
+import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { type BrokerProbe, isKnownDown } from '../../machines/broker/broker-service.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import type { Container } from '../../ssh/container.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.ts';
+import { insteadOnContainers, insteadOnPods, stopHookWarning } from './containers.ts';
+import { blocker, type Check, errorBlocker, type RunFinding, toVerdicts, warning } from './verdict.ts';
 
 /** Checks HTTP and SSH access to every node, root on the correct machine, and the permissions that a run needs. */
 export const reach: Check = (survey, options) =>

@@ -1,23 +1,23 @@
-import { CheckFailed } from '../../errors.js';
-import { runAsRabbitmq } from '../../ssh/sudo.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { fileRules } from '../../versions/config-keys.js';
-import { pluginsOf } from '../../versions/config-rules.js';
-import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { entersSpan } from '../../versions/upgrade-path.js';
-import type { NamedNode } from '../facts/node-queries.js';
+import { CheckFailed } from '../../errors.ts';
+import { runAsRabbitmq } from '../../ssh/sudo.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { fileRules } from '../../versions/config-keys.ts';
+import { pluginsOf } from '../../versions/config-rules.ts';
+import { isInterpolated, partitionHandlingOf, type Setting, settingsOfConf } from '../../versions/config-settings.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { entersSpan } from '../../versions/upgrade-path.ts';
+import type { NamedNode } from '../facts/node-queries.ts';
 import {
   type MemberSurvey,
   pendingMembers,
   settingsDuringRun,
   sourceVersion,
   targetVersion,
-} from '../survey/survey.js';
-import { judgeRamNodes } from '../upgrade/cluster.js';
-import { configFindings, pluginFindings, withDelayedPlugin, withSource } from '../upgrade/config.js';
-import { finding, overridable, type Severity } from '../upgrade/findings.js';
-import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.js';
+} from '../survey/survey.ts';
+import { judgeRamNodes } from '../upgrade/cluster.ts';
+import { configFindings, pluginFindings, withDelayedPlugin, withSource } from '../upgrade/config.ts';
+import { finding, overridable, type Severity } from '../upgrade/findings.ts';
+import { type Check, eachMember, type RunFinding, toVerdicts, type Verdict } from './verdict.ts';
 
 /** Finds settings and plugins that prevent the target version from starting or change its behaviour. */
 export const config: Check = async (survey, options) => {

@@ -1,17 +1,17 @@
-import { tagHint } from '../../api/errors.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { isDown } from '../../machines/broker/broker-service.js';
-import { commandToType } from '../../text/advice.js';
-import { queueSubjects } from '../finding.js';
-import { compareViews } from '../nodes/membership.js';
-import { joinQueues } from '../queue-list.js';
-import type { StartingNode, StartOrder } from '../survey/start-order.js';
-import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.js';
-import { backlogOf } from './backlog.js';
-import { bootRefusals } from './boot-refusals.js';
-import { deadLetters } from './dead-letters.js';
-import { metadataFiles } from './metadata-files.js';
-import { brokerFindings, inContainers } from './reach.js';
+import { tagHint } from '../../api/errors.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { isDown } from '../../machines/broker/broker-service.ts';
+import { commandToType } from '../../text/advice.ts';
+import { queueSubjects } from '../finding.ts';
+import { compareViews } from '../nodes/membership.ts';
+import { joinQueues } from '../queue-list.ts';
+import type { StartingNode, StartOrder } from '../survey/start-order.ts';
+import { knowsPartitions, type MemberSurvey, type Survey } from '../survey/survey.ts';
+import { backlogOf } from './backlog.ts';
+import { bootRefusals } from './boot-refusals.ts';
+import { deadLetters } from './dead-letters.ts';
+import { metadataFiles } from './metadata-files.ts';
+import { brokerFindings, inContainers } from './reach.ts';
 import {
   blocker,
   type Check,
@@ -21,7 +21,7 @@ import {
   toVerdicts,
   type Verdict,
   warning,
-} from './verdict.js';
+} from './verdict.ts';
 
 const downBefore = ({ probe }: MemberSurvey): boolean => probe !== undefined && isDown(probe);
 

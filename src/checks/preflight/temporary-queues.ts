@@ -1,7 +1,7 @@
-import { queueSubjects } from '../finding.js';
-import { joinQueues } from '../queue-list.js';
-import { pendingMembers } from '../survey/survey.js';
-import { type Check, toVerdicts } from './verdict.js';
+import { queueSubjects } from '../finding.ts';
+import { joinQueues } from '../queue-list.ts';
+import { pendingMembers } from '../survey/survey.ts';
+import { type Check, toVerdicts } from './verdict.ts';
 
 /** Warns of queues that end when a drain disconnects their clients. `shape` covers a single node. */
 export const temporaryQueues: Check = (survey, options) => {

@@ -1,10 +1,10 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { CliError } from '../../errors.js';
-import { lines } from '../../text/advice.js';
-import { type Feature, hasFeature } from '../../versions/capabilities.js';
-import { askEach } from '../facts/node-queries.js';
-import { type HealthFinding, messageOf, namesOf, type RunFinding } from '../finding.js';
-import type { MemberSurvey, Survey } from '../survey/survey.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { CliError } from '../../errors.ts';
+import { lines } from '../../text/advice.ts';
+import { type Feature, hasFeature } from '../../versions/capabilities.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { type HealthFinding, messageOf, namesOf, type RunFinding } from '../finding.ts';
+import type { MemberSurvey, Survey } from '../survey/survey.ts';
 
 export type { RunFinding };
 

@@ -1,20 +1,20 @@
-import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import { isErlangOnly } from '../../cluster/stored-runs/run-options.js';
-import { erlangRuntime, isErlangPackage } from '../../machines/packages/erlang-packages.js';
-import { comparePackageVersions, type Package } from '../../machines/packages/package-manager.js';
-import { commandToType } from '../../text/advice.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { hasKhepri } from '../../versions/khepri.js';
+import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import { isErlangOnly } from '../../cluster/stored-runs/run-options.ts';
+import { erlangRuntime, isErlangPackage } from '../../machines/packages/erlang-packages.ts';
+import { comparePackageVersions, type Package } from '../../machines/packages/package-manager.ts';
+import { commandToType } from '../../text/advice.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
 import {
   checkUpgradePath,
   isBeyondTables,
   isUntestedHop,
   olderPatchWarnings,
   type PathFacts,
-} from '../../versions/upgrade-path.js';
-import { joinNames } from '../finding.js';
-import { distinctVersions } from '../nodes/versions.js';
+} from '../../versions/upgrade-path.ts';
+import { joinNames } from '../finding.ts';
+import { distinctVersions } from '../nodes/versions.ts';
 import {
   type MemberSurvey,
   pendingMembers,
@@ -22,10 +22,10 @@ import {
   type Survey,
   sourceVersion,
   targetVersion,
-} from '../survey/survey.js';
-import { finding } from '../upgrade/findings.js';
-import { judgePath, unknownSeriesOverride } from '../upgrade/path.js';
-import { type Check, type RunFinding, toVerdicts } from './verdict.js';
+} from '../survey/survey.ts';
+import { finding } from '../upgrade/findings.ts';
+import { judgePath, unknownSeriesOverride } from '../upgrade/path.ts';
+import { type Check, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** All members run one version or, in a half-done upgrade, the source and target versions. */
 export const versions: Check = (survey, options) => {

@@ -1,12 +1,12 @@
 // Finds queues that refuse publishers because of their length limit.
 
-import type { Queue } from '../../api/queues.js';
-import { asRecord, rateOf } from '../../api/shapes.js';
-import { hasLimit, lengthLimitsOf } from '../../queues/rules/room.js';
-import { withheldIn } from '../../queues/withheld-messages.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { totalOf } from '../facts/flows.js';
-import { formatNumber, joinTexts, type Outcome, outcome, queueName, queueSubjects } from '../finding.js';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord, rateOf } from '../../api/shapes.ts';
+import { hasLimit, lengthLimitsOf } from '../../queues/rules/room.ts';
+import { withheldIn } from '../../queues/withheld-messages.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { totalOf } from '../facts/flows.ts';
+import { formatNumber, joinTexts, type Outcome, outcome, queueName, queueSubjects } from '../finding.ts';
 
 export const fullColumns = [
   'messages_ready',

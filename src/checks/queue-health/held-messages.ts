@@ -1,15 +1,15 @@
 // A queue's total is its ready and its unacknowledged messages. This finds queues that keep others.
 
-import { type ManagementApi, path } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord, expectObject } from '../../api/shapes.js';
-import { NotFound } from '../../errors.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { countColumns, withheldIn } from '../../queues/withheld-messages.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { samplesOf, totalOf } from '../facts/flows.js';
-import { askEach } from '../facts/node-queries.js';
-import { formatNumber, joinTexts, notChecked, type Outcome, outcome, queueName, queueSubjects } from '../finding.js';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord, expectObject } from '../../api/shapes.ts';
+import { NotFound } from '../../errors.ts';
+import { deadLetterRoute } from '../../queues/rules/policy.ts';
+import { countColumns, withheldIn } from '../../queues/withheld-messages.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { samplesOf, totalOf } from '../facts/flows.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { formatNumber, joinTexts, notChecked, type Outcome, outcome, queueName, queueSubjects } from '../finding.ts';
 
 export const heldColumns = ['messages_ready', 'messages_dlx', 'messages_delayed'];
 

@@ -1,13 +1,13 @@
 // Only a consumer or a basic.get renews the lease (`expires`) of a quorum queue. Declaring it again, which keeps a
 // classic queue alive, does not.
 
-import type { Queue } from '../../api/queues.js';
-import { asRecord, rateOf } from '../../api/shapes.js';
-import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
-import { changeQueueCommand } from '../../queues/rules/arguments.js';
-import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { commandToType, lines, settingCommands } from '../../text/advice.js';
-import { type HealthFinding, joinQueueNames, queueSubjects } from '../finding.js';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord, rateOf } from '../../api/shapes.ts';
+import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
+import { changeQueueCommand } from '../../queues/rules/arguments.ts';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
+import { commandToType, lines, settingCommands } from '../../text/advice.ts';
+import { type HealthFinding, joinQueueNames, queueSubjects } from '../finding.ts';
 
 /** Tells whether a queue will expire with its messages. That is `unknown` without its statistics. */
 export function leaseOf(queue: Queue): 'safe' | 'runs out' | 'unknown' {

@@ -1,11 +1,11 @@
-import type { Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { commandToType, lines, migrationAdvice } from '../../text/advice.js';
-import { type NamedNode, runsWith } from '../facts/node-queries.js';
-import { type HealthFinding, joinQueueNames, queueSubjects } from '../finding.js';
-import { type CriticalQueue, criticalQueues } from './quorum.js';
-import { maxAdvisedCommands } from './replica-commands.js';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
+import { commandToType, lines, migrationAdvice } from '../../text/advice.ts';
+import { type NamedNode, runsWith } from '../facts/node-queries.ts';
+import { type HealthFinding, joinQueueNames, queueSubjects } from '../finding.ts';
+import { type CriticalQueue, criticalQueues } from './quorum.ts';
+import { maxAdvisedCommands } from './replica-commands.ts';
 
 export type MirroredQueue = Pick<CriticalQueue, 'name' | 'vhost'>;
 

@@ -1,15 +1,15 @@
 // Each unacknowledged message of a queue is on a channel. This finds queues that count more than the channels have.
 
-import { type Channel, type Consumer, channelItems } from '../../api/connections.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { expectObject, filterObjects, rateOf } from '../../api/shapes.js';
-import { collectItems } from '../../async/items.js';
-import { NotFound } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { readStatisticsInterval, samplesOf, totalOf } from '../facts/flows.js';
-import { askEach } from '../facts/node-queries.js';
-import { formatNumber, joinTexts, notChecked, type Outcome, outcome, queueName, queueSubjects } from '../finding.js';
+import { type Channel, type Consumer, channelItems } from '../../api/connections.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { expectObject, filterObjects, rateOf } from '../../api/shapes.ts';
+import { collectItems } from '../../async/items.ts';
+import { NotFound } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { readStatisticsInterval, samplesOf, totalOf } from '../facts/flows.ts';
+import { askEach } from '../facts/node-queries.ts';
+import { formatNumber, joinTexts, notChecked, type Outcome, outcome, queueName, queueSubjects } from '../finding.ts';
 
 /** Each of these takes a request. */
 const mostMeasured = 10;

@@ -1,22 +1,22 @@
 // What a queue gets is delivered, held or dropped. This finds the queues where it does not add up, or only grows.
 
-import { printJson } from '../../api/json.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { statisticsModeOf } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord, expectList, expectObject, rateOf } from '../../api/shapes.js';
-import { NotFound } from '../../errors.js';
-import { exactPatterns } from '../../queues/quorum/policies.js';
-import { highDeliveryLimit } from '../../queues/quorum/settings.js';
-import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { lengthLimitsOf } from '../../queues/rules/room.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { flowCounters, growthOf, recently, recentQuery, samplesOf, totalOf } from '../facts/flows.js';
-import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.js';
-import { askEach } from '../facts/node-queries.js';
-import type { ScannedQueue } from '../facts/queue-scan.js';
-import type { AnsweringNode, Snapshot } from '../facts/snapshot.js';
+import { printJson } from '../../api/json.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { statisticsModeOf } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord, expectList, expectObject, rateOf } from '../../api/shapes.ts';
+import { NotFound } from '../../errors.ts';
+import { exactPatterns } from '../../queues/quorum/policies.ts';
+import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
+import { lengthLimitsOf } from '../../queues/rules/room.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { flowCounters, growthOf, recently, recentQuery, samplesOf, totalOf } from '../facts/flows.ts';
+import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.ts';
+import { askEach } from '../facts/node-queries.ts';
+import type { ScannedQueue } from '../facts/queue-scan.ts';
+import type { AnsweringNode, Snapshot } from '../facts/snapshot.ts';
 import {
   formatNumber,
   joinQueueNames,
@@ -29,10 +29,10 @@ import {
   queueName,
   queueSubjects,
   type Thresholds,
-} from '../finding.js';
-import { asFull, type FullQueue, fullColumns, fullOutcome, rejectsExcess } from './full-queues.js';
-import { heldColumns, heldIn, judgeHeld } from './held-messages.js';
-import { judgeOwnerless } from './ownerless-messages.js';
+} from '../finding.ts';
+import { asFull, type FullQueue, fullColumns, fullOutcome, rejectsExcess } from './full-queues.ts';
+import { heldColumns, heldIn, judgeHeld } from './held-messages.ts';
+import { judgeOwnerless } from './ownerless-messages.ts';
 
 const { taken } = flowCounters;
 

@@ -1,15 +1,15 @@
-import { ApiRefused } from '../../api/errors.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.js';
-import { hasQueueTotals } from '../../api/unlisted-queues.js';
-import { collectItems } from '../../async/items.js';
-import { type CliError, NotFound, NotPermitted } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { hiddenVhosts, notCheckedIn, queueWithoutStatistics, statisticsOff } from '../facts/missing-data.js';
-import { askEach, firstNode, type NamedNode } from '../facts/node-queries.js';
-import { isOutOfService, type ScannedQueue, scanQueues } from '../facts/queue-scan.js';
-import { type AnsweringNode, answering, inScope, type Snapshot } from '../facts/snapshot.js';
+import { ApiRefused } from '../../api/errors.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
+import { hasQueueTotals } from '../../api/unlisted-queues.ts';
+import { collectItems } from '../../async/items.ts';
+import { type CliError, NotFound, NotPermitted } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { hiddenVhosts, notCheckedIn, queueWithoutStatistics, statisticsOff } from '../facts/missing-data.ts';
+import { askEach, firstNode, type NamedNode } from '../facts/node-queries.ts';
+import { isOutOfService, type ScannedQueue, scanQueues } from '../facts/queue-scan.ts';
+import { type AnsweringNode, answering, inScope, type Snapshot } from '../facts/snapshot.ts';
 import {
   formatNumber,
   type HealthFinding,
@@ -27,20 +27,20 @@ import {
   queueSubjects,
   type Thresholds,
   thresholdText,
-} from '../finding.js';
-import { expiringFinding, leaseColumns, leaseOf } from './leases.js';
+} from '../finding.ts';
+import { expiringFinding, leaseColumns, leaseOf } from './leases.ts';
 import {
   hasStaleMirror,
   lacksMirrors,
   type MirroredQueue,
   missingMirrorsFinding,
   staleMirrorsFinding,
-} from './mirrors.js';
-import { flowWatcher, withoutConsumers } from './queue-flow.js';
-import { type CriticalQueue, queuesInAnswer } from './quorum.js';
-import { stillThere } from './second-look.js';
-import { stuckChecks } from './stuck-texts.js';
-import { type Doubts, stuckWatcher } from './stuck-work.js';
+} from './mirrors.ts';
+import { flowWatcher, withoutConsumers } from './queue-flow.ts';
+import { type CriticalQueue, queuesInAnswer } from './quorum.ts';
+import { stillThere } from './second-look.ts';
+import { stuckChecks } from './stuck-texts.ts';
+import { type Doubts, stuckWatcher } from './stuck-work.ts';
 
 /** The checks that need the rates of queues. */
 export const flowChecks = ['dropped', 'unconsumed', 'unaccounted', 'full', ...stuckChecks] as const;

@@ -1,13 +1,13 @@
-import { healthCheckIfSupported } from '../../api/health.js';
-import { path } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasNotConnected } from '../../cluster/tool-connection.js';
-import { mayFilterHealthChecks, wholeHealthCheck } from '../../cluster/visibility.js';
-import { CheckFailed, NotPermitted } from '../../errors.js';
-import { listPlacements } from '../../queues/queue-replicas.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.js';
+import { healthCheckIfSupported } from '../../api/health.ts';
+import { path } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { hasNotConnected } from '../../cluster/tool-connection.ts';
+import { mayFilterHealthChecks, wholeHealthCheck } from '../../cluster/visibility.ts';
+import { CheckFailed, NotPermitted } from '../../errors.ts';
+import { listPlacements } from '../../queues/queue-replicas.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.ts';
 import {
   askNodeTool,
   askNodeToolOrThrow,
@@ -16,11 +16,11 @@ import {
   firstNode,
   type NamedNode,
   runsWith,
-} from '../facts/node-queries.js';
-import { answering, askedDirectly, membersOf, rowOf, type Snapshot } from '../facts/snapshot.js';
-import { type HealthFinding, joinQueueNames, mergeOutcomes, type Outcome, queueSubjects } from '../finding.js';
-import { replicaAdvice, withMembers } from './replica-commands.js';
-import { stillThere } from './second-look.js';
+} from '../facts/node-queries.ts';
+import { answering, askedDirectly, membersOf, rowOf, type Snapshot } from '../facts/snapshot.ts';
+import { type HealthFinding, joinQueueNames, mergeOutcomes, type Outcome, queueSubjects } from '../finding.ts';
+import { replicaAdvice, withMembers } from './replica-commands.ts';
+import { stillThere } from './second-look.ts';
 
 /**
  * Finds queues, streams and RabbitMQ components that lose their majority without this node. Cases that waiting cannot

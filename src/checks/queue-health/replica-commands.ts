@@ -1,5 +1,5 @@
-import type { Queue } from '../../api/queues.js';
-import { commandToType } from '../../text/advice.js';
+import type { Queue } from '../../api/queues.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /** A quorum queue or a stream, and the nodes that have a replica of it. */
 export interface Replicated {

@@ -1,6 +1,6 @@
-import { asUnknown } from '../../errors.js';
-import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
-import { type QueueId, queueName } from '../finding.js';
+import { asUnknown } from '../../errors.ts';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.ts';
+import { type QueueId, queueName } from '../finding.ts';
 
 /**
  * A queue that is being declared or deleted lacks its leader and replicas for a moment. Returns those of `first` that

@@ -1,10 +1,10 @@
-import type { Connection } from '../../api/connections.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { joinFirst } from '../../text/first-few.js';
-import { isBlocked, ownerOf } from '../facts/connections.js';
+import type { Connection } from '../../api/connections.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { deadLetterRoute } from '../../queues/rules/policy.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { joinFirst } from '../../text/first-few.ts';
+import { isBlocked, ownerOf } from '../facts/connections.ts';
 import {
   formatNumber,
   joinNames,
@@ -13,8 +13,8 @@ import {
   queueName,
   queueSubjects,
   type Thresholds,
-} from '../finding.js';
-import { keepAdvice } from './queue-flow.js';
+} from '../finding.ts';
+import { keepAdvice } from './queue-flow.ts';
 
 export const stuckChecks = ['stalled', 'requeued', 'hoarded'] as const;
 export type StuckCheck = (typeof stuckChecks)[number];

@@ -1,20 +1,20 @@
 // Finds queues whose consumers make no progress: they acknowledge nothing, requeue for ever, or one takes everything.
 
-import { type Channel, type Consumer, channelItems } from '../../api/connections.js';
-import { path } from '../../api/management-api.js';
-import { statisticsModeOf } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import { expectObject, filterObjects, rateColumns, rateOf } from '../../api/shapes.js';
-import { collectItems } from '../../async/items.js';
-import { CheckFailed, NotFound } from '../../errors.js';
-import { connectionsOf } from '../facts/connections.js';
-import { flowOf, growthOf, readStatisticsInterval, sampleQuery, samplesOf, totalOf } from '../facts/flows.js';
-import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.js';
-import { askEach } from '../facts/node-queries.js';
-import type { ScannedQueue } from '../facts/queue-scan.js';
-import type { AnsweringNode, Snapshot } from '../facts/snapshot.js';
-import { joinQueueNames, levelOf, mergeOutcomes, notChecked, type Outcome } from '../finding.js';
-import { type Stuck, type StuckCheck, stuckChecks, stuckOutcomes } from './stuck-texts.js';
+import { type Channel, type Consumer, channelItems } from '../../api/connections.ts';
+import { path } from '../../api/management-api.ts';
+import { statisticsModeOf } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import { expectObject, filterObjects, rateColumns, rateOf } from '../../api/shapes.ts';
+import { collectItems } from '../../async/items.ts';
+import { CheckFailed, NotFound } from '../../errors.ts';
+import { connectionsOf } from '../facts/connections.ts';
+import { flowOf, growthOf, readStatisticsInterval, sampleQuery, samplesOf, totalOf } from '../facts/flows.ts';
+import { queueWithoutStatistics, whyNoRates } from '../facts/missing-data.ts';
+import { askEach } from '../facts/node-queries.ts';
+import type { ScannedQueue } from '../facts/queue-scan.ts';
+import type { AnsweringNode, Snapshot } from '../facts/snapshot.ts';
+import { joinQueueNames, levelOf, mergeOutcomes, notChecked, type Outcome } from '../finding.ts';
+import { type Stuck, type StuckCheck, stuckChecks, stuckOutcomes } from './stuck-texts.ts';
 
 /** Each of these takes a request. */
 const mostMeasured = 20;

@@ -1,16 +1,16 @@
-import { countConsumers } from '../../api/connections.js';
-import { getFullOverview, getOverview, identityColumns } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { probeIdOf } from '../../cluster/probe-names.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown } from '../../errors.js';
-import { isLinkQueue } from '../../queues/link-queues.js';
-import { countMessages, totalMessages } from '../../queues/message-counts.js';
-import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { hasStaleMirror, syncsAutomatically } from '../queue-health/mirrors.js';
-import { isLeaderless } from '../queue-health/queues.js';
+import { countConsumers } from '../../api/connections.ts';
+import { getFullOverview, getOverview, identityColumns } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { probeIdOf } from '../../cluster/probe-names.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown } from '../../errors.ts';
+import { isLinkQueue } from '../../queues/link-queues.ts';
+import { countMessages, totalMessages } from '../../queues/message-counts.ts';
+import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
+import { hasStaleMirror, syncsAutomatically } from '../queue-health/mirrors.ts';
+import { isLeaderless } from '../queue-health/queues.ts';
 
 /** The state of the cluster before the run, for the final verification. */
 export interface Baseline {

@@ -1,8 +1,8 @@
-import type { Fields } from '../../api/definitions.js';
-import { parseBootFile, readBootFiles } from '../../definitions/boot/read-files.js';
-import type { Setting } from '../../versions/config-settings.js';
-import { askEach, type NamedNode } from '../facts/node-queries.js';
-import { errorWithHint } from '../finding.js';
+import type { Fields } from '../../api/definitions.ts';
+import { parseBootFile, readBootFiles } from '../../definitions/boot/read-files.ts';
+import type { Setting } from '../../versions/config-settings.ts';
+import { askEach, type NamedNode } from '../facts/node-queries.ts';
+import { errorWithHint } from '../finding.ts';
 
 /** What a node's settings say about the definitions that it imports at each start. */
 export interface BootSettings {

@@ -1,4 +1,4 @@
-import { CheckFailed, DataError } from '../../errors.js';
+import { CheckFailed, DataError } from '../../errors.ts';
 import {
   erlangIn,
   erlangRuntime,
@@ -6,20 +6,20 @@ import {
   incomingErlang,
   isPrerelease,
   matchesErlang,
-} from '../../machines/packages/erlang-packages.js';
+} from '../../machines/packages/erlang-packages.ts';
 import {
   comparePackageVersions,
   type Package,
   type PackageChange,
   rabbitVersion,
-} from '../../machines/packages/package-manager.js';
+} from '../../machines/packages/package-manager.ts';
 import {
   erlangRange,
   isDebianPair,
   isErlangSupported,
   majorOf,
   unmetErlangMinimum,
-} from '../../versions/version-requirements.js';
+} from '../../versions/version-requirements.ts';
 
 /** A machine that is about to get a package of RabbitMQ. */
 export interface ErlangRequest {

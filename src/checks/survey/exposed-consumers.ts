@@ -1,16 +1,16 @@
 // The stop of a node cancels the consumers of its classic queues. Many libraries ignore that on an open connection.
 
-import { type Connection, consumerItems, listConnections, listSessions } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { collectItems } from '../../async/items.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { asUnknown } from '../../errors.js';
-import { shownName } from '../../format/visible.js';
-import { isLinkQueue } from '../../queues/link-queues.js';
-import { joinFirst } from '../../text/first-few.js';
-import { queueName } from '../finding.js';
+import { type Connection, consumerItems, listConnections, listSessions } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listQueueRecords, listQueues, type Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { collectItems } from '../../async/items.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { asUnknown } from '../../errors.ts';
+import { shownName } from '../../format/visible.ts';
+import { isLinkQueue } from '../../queues/link-queues.ts';
+import { joinFirst } from '../../text/first-few.ts';
+import { queueName } from '../finding.ts';
 
 /** A consumer. For some protocols, the server names no client. */
 export interface Subscription {

@@ -1,21 +1,21 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { listUsers } from '../../api/users.js';
-import { listVhosts } from '../../api/vhosts.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { ToolCannotConnect } from '../../cluster/tool-connection.js';
-import { hostOf } from '../../config/addresses.js';
-import { CheckFailed, CliError } from '../../errors.js';
-import type { BrokerProbe } from '../../machines/broker/broker-service.js';
-import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
-import { countMessages } from '../../queues/message-counts.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { isApplicationRunning, type LocalClusterView, readLocalView } from '../facts/views.js';
-import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.js';
-import { requireAllVhosts } from './queue-survey.js';
-import type { MemberSurvey } from './survey.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { listUsers } from '../../api/users.ts';
+import { listVhosts } from '../../api/vhosts.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { ToolCannotConnect } from '../../cluster/tool-connection.ts';
+import { hostOf } from '../../config/addresses.ts';
+import { CheckFailed, CliError } from '../../errors.ts';
+import type { BrokerProbe } from '../../machines/broker/broker-service.ts';
+import { parseToolJson } from '../../machines/broker/rabbitmqctl.ts';
+import { countMessages } from '../../queues/message-counts.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { isApplicationRunning, type LocalClusterView, readLocalView } from '../facts/views.ts';
+import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.ts';
+import { requireAllVhosts } from './queue-survey.ts';
+import type { MemberSurvey } from './survey.ts';
 
 /** The survey of a joining node. A field is undefined if it could not be fetched; `problem` says why. */
 export interface JoiningNode {

@@ -2,11 +2,11 @@
 // broker has read.
 
 import { posix } from 'node:path';
-import { CheckFailed } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import type { Setting } from '../../versions/config-settings.js';
-import type { NamedNode } from '../facts/node-queries.js';
+import { CheckFailed } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import type { Setting } from '../../versions/config-settings.ts';
+import type { NamedNode } from '../facts/node-queries.ts';
 
 /** Where a broker looks for its settings, and what is there. */
 export interface SettingsOnNode {

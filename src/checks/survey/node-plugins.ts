@@ -1,6 +1,6 @@
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { requireConnection } from '../../cluster/tool-connection.js';
-import { CheckFailed } from '../../errors.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { requireConnection } from '../../cluster/tool-connection.ts';
+import { CheckFailed } from '../../errors.ts';
 
 /** What a node offers its clients, and must offer again after a restart. */
 export interface PluginsAndListeners {

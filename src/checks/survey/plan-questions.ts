@@ -1,6 +1,6 @@
-import { script } from '../../ssh/script.js';
-import { type NodePlugins, readNodePlugins } from './node-plugins.js';
-import type { MemberSurvey } from './survey.js';
+import { script } from '../../ssh/script.ts';
+import { type NodePlugins, readNodePlugins } from './node-plugins.ts';
+import type { MemberSurvey } from './survey.ts';
 
 /** What several checks of a plan ask a node. A check that finds no answer here asks for itself, and so gets the reason. */
 export interface PlanAnswers extends NodePlugins {

@@ -1,9 +1,9 @@
-import { listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { withOmittedQueues } from '../../queues/omitted-queues.js';
-import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
-import { runsWith } from '../facts/node-queries.js';
-import { needsMajority, type Survey } from './survey.js';
+import { listQueueRecords, listQueues, type Queue } from '../../api/queues.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { withOmittedQueues } from '../../queues/omitted-queues.ts';
+import { lacksReplicas, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.ts';
+import { runsWith } from '../facts/node-queries.ts';
+import { needsMajority, type Survey } from './survey.ts';
 
 /** A queue or stream and the nodes that have a copy of it. */
 export interface QueueCopies {

@@ -1,13 +1,13 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { hasQueueTotals } from '../../api/unlisted-queues.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CliError, Interrupted, NotPermitted } from '../../errors.js';
-import { countMessages } from '../../queues/message-counts.js';
-import { listQueuesWithPolicies } from '../../queues/queue-policies.js';
-import { lacksReplicas, listsMirrors, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.js';
-import { queueKey } from './queue-copies.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { hasQueueTotals } from '../../api/unlisted-queues.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CliError, Interrupted, NotPermitted } from '../../errors.ts';
+import { countMessages } from '../../queues/message-counts.ts';
+import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
+import { lacksReplicas, listsMirrors, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.ts';
+import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.ts';
+import { queueKey } from './queue-copies.ts';
 
 /**
  * Lists all queues for the checks, and takes from other sources what the statistics lack. Throws API errors, those of

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
-import { DataError } from '../../errors.js';
-import { fileError } from '../../system/file-error.js';
-import { decodeText } from '../../text/text-input.js';
+import { DataError } from '../../errors.ts';
+import { fileError } from '../../system/file-error.ts';
+import { decodeText } from '../../text/text-input.ts';
 
 /** The local file of `--put`. */
 export interface SettingsFile {

@@ -1,8 +1,8 @@
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown, CliError } from '../../errors.js';
-import type { BrokerProbe } from '../../machines/broker/broker-service.js';
-import { isApplicationRunning } from '../facts/views.js';
-import { readStoppedMachine, type StoppedMachine, type StopRecord } from './stopped-machine.js';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown, CliError } from '../../errors.ts';
+import type { BrokerProbe } from '../../machines/broker/broker-service.ts';
+import { isApplicationRunning } from '../facts/views.ts';
+import { readStoppedMachine, type StoppedMachine, type StopRecord } from './stopped-machine.ts';
 
 /** A node and the facts from its machine. `machine` is undefined if it is unreachable. */
 export interface StoppedNode {

@@ -1,9 +1,9 @@
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { checkStored, NewerRecord } from '../../cluster/stored-runs/stored-version.js';
-import { CheckFailed } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import type { Baseline } from './baseline.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { checkStored, NewerRecord } from '../../cluster/stored-runs/stored-version.ts';
+import { CheckFailed } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import type { Baseline } from './baseline.ts';
 
 /** Cluster facts read from a node's machine, whether or not the cluster runs. */
 export interface StoppedMachine {

@@ -1,13 +1,13 @@
-import type { FeatureFlag } from '../../api/feature-flags.js';
-import type { ClusterNode } from '../../api/nodes.js';
-import type { Overview } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import type { CurrentUser } from '../../api/users.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { CliError } from '../../errors.js';
-import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
+import type { FeatureFlag } from '../../api/feature-flags.ts';
+import type { ClusterNode } from '../../api/nodes.ts';
+import type { Overview } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import type { CurrentUser } from '../../api/users.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { CliError } from '../../errors.ts';
+import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.ts';
 import {
   hasTarget,
   type InstalledPackages,
@@ -15,12 +15,12 @@ import {
   type PackageChange,
   type PackageTarget,
   rabbitVersion,
-} from '../../machines/packages/package-manager.js';
-import { partitionHandlingOf, type Setting, settingsOf } from '../../versions/config-settings.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import type { ObjectFilter } from '../features/features.js';
-import { distinctVersions } from '../nodes/versions.js';
-import { joinFiles, nextBootFiles, type SettingsOnNode } from './next-boot.js';
+} from '../../machines/packages/package-manager.ts';
+import { partitionHandlingOf, type Setting, settingsOf } from '../../versions/config-settings.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import type { ObjectFilter } from '../features/features.ts';
+import { distinctVersions } from '../nodes/versions.ts';
+import { joinFiles, nextBootFiles, type SettingsOnNode } from './next-boot.ts';
 
 /** The facts about one member before any change. A field is undefined if it could not be fetched; `problems` says why. */
 export interface MemberSurvey {

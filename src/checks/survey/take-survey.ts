@@ -1,25 +1,25 @@
 import { basename } from 'node:path';
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { getOverview } from '../../api/overview.js';
-import { getCurrentUser } from '../../api/users.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { asUnknown, CheckFailed, CliError, NotPermitted } from '../../errors.js';
-import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { incomingErlang } from '../../machines/packages/erlang-packages.js';
-import type { InstalledPackages } from '../../machines/packages/package-manager.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { figuresByTool } from '../../status/node-figures.js';
-import { withPartitions } from '../facts/views.js';
-import { needrestartIn } from '../machine/needrestart.js';
-import { chooseErlang } from './erlang-choice.js';
-import { joinFiles, nextBootFiles, readSettingsOnNode, withFile } from './next-boot.js';
-import { surveyQueues } from './queue-survey.js';
-import { readSettingsFile } from './settings-file.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { type ClusterNode, listNodes } from '../../api/nodes.ts';
+import { getOverview } from '../../api/overview.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { asUnknown, CheckFailed, CliError, NotPermitted } from '../../errors.ts';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import { incomingErlang } from '../../machines/packages/erlang-packages.ts';
+import type { InstalledPackages } from '../../machines/packages/package-manager.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { figuresByTool } from '../../status/node-figures.ts';
+import { withPartitions } from '../facts/views.ts';
+import { needrestartIn } from '../machine/needrestart.ts';
+import { chooseErlang } from './erlang-choice.ts';
+import { joinFiles, nextBootFiles, readSettingsOnNode, withFile } from './next-boot.ts';
+import { surveyQueues } from './queue-survey.ts';
+import { readSettingsFile } from './settings-file.ts';
 import {
   type ClusterTopic,
   type MemberSurvey,
@@ -27,7 +27,7 @@ import {
   memberTopics,
   type Survey,
   type SurveyProblem,
-} from './survey.js';
+} from './survey.ts';
 
 /**
  * Collects the input of the checks from all members in parallel, and changes nothing. A failed query is recorded as a

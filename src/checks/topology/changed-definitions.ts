@@ -1,8 +1,8 @@
-import type { Fields } from '../../api/definitions.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
-import { type Feature, gainsFeature } from '../../versions/capabilities.js';
-import { judgeDefinitions, type LiveKind, queuesAndPolicies } from './live-definitions.js';
+import type { Fields } from '../../api/definitions.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { type Feature, gainsFeature } from '../../versions/capabilities.ts';
+import { judgeDefinitions, type LiveKind, queuesAndPolicies } from './live-definitions.ts';
 
 /** Finds the objects that `to` still accepts, but treats differently than `from`. Throws API errors. */
 export function changedDefinitions(api: ManagementApi, from: string, to: string) {

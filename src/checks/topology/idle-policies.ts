@@ -1,7 +1,7 @@
-import type { Policy, PolicyKind } from '../../api/policies.js';
-import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../../queues/policies.js';
-import { commandToType } from '../../text/advice.js';
-import { type HealthNote, joinTexts, queueName } from '../finding.js';
+import type { Policy, PolicyKind } from '../../api/policies.ts';
+import { keysFor, type PolicyTarget, patternMatches, whyNotApplied, winningPolicies } from '../../queues/policies.ts';
+import { commandToType } from '../../text/advice.ts';
+import { type HealthNote, joinTexts, queueName } from '../finding.ts';
 
 /** A policy that has not been seen to apply, and the first reason for that. */
 export interface IdlePolicy {

@@ -1,16 +1,16 @@
-import type { Fields } from '../../api/definitions.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listParameters } from '../../api/parameters.js';
-import { listPolicies, type PolicyKind } from '../../api/policies.js';
-import { queueItems } from '../../api/queues.js';
-import { bindingItems, exchangeItems } from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { NotPermitted } from '../../errors.js';
-import { gainsFeature } from '../../versions/capabilities.js';
-import { refusalRules } from '../../versions/refusals/refusals.js';
-import { entersSpan } from '../../versions/upgrade-path.js';
-import { joinNames, type ListedQueue, queueName } from '../finding.js';
-import { joinQueues } from '../queue-list.js';
+import type { Fields } from '../../api/definitions.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listParameters } from '../../api/parameters.ts';
+import { listPolicies, type PolicyKind } from '../../api/policies.ts';
+import { queueItems } from '../../api/queues.ts';
+import { bindingItems, exchangeItems } from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { NotPermitted } from '../../errors.ts';
+import { gainsFeature } from '../../versions/capabilities.ts';
+import { refusalRules } from '../../versions/refusals/refusals.ts';
+import { entersSpan } from '../../versions/upgrade-path.ts';
+import { joinNames, type ListedQueue, queueName } from '../finding.ts';
+import { joinQueues } from '../queue-list.ts';
 
 /**
  * Applies `judge` to the objects of these kinds that the user may see. Returns each distinct problem with all its

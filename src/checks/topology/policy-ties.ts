@@ -1,13 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.js';
-import { type Queue, queueItems } from '../../api/queues.js';
-import { exchangeItems } from '../../api/topology.js';
-import { CliError, Interrupted, NotOverHttp } from '../../errors.js';
-import { type PolicyTarget, patternMatches, policiesThatMatch } from '../../queues/policies.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { type HealthNote, joinNames, queueName, type Subject } from '../finding.js';
-import { type IdlePolicy, idleNotes, visitIdle } from './idle-policies.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies, type Policy, type PolicyKind } from '../../api/policies.ts';
+import { type Queue, queueItems } from '../../api/queues.ts';
+import { exchangeItems } from '../../api/topology.ts';
+import { CliError, Interrupted, NotOverHttp } from '../../errors.ts';
+import { type PolicyTarget, patternMatches, policiesThatMatch } from '../../queues/policies.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { type HealthNote, joinNames, queueName, type Subject } from '../finding.ts';
+import { type IdlePolicy, idleNotes, visitIdle } from './idle-policies.ts';
 
 /** Queues and exchanges may share a name, so a note also says the kind. */
 export const noteNames = (objects: readonly Subject[]): readonly string[] =>

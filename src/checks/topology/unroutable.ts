@@ -1,16 +1,16 @@
-import { type Channel, type Connection, channelItems } from '../../api/connections.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { statisticsModeOf } from '../../api/overview.js';
-import { asRecord, expectObject, rateOf, streamItems } from '../../api/shapes.js';
-import type { Exchange } from '../../api/topology.js';
-import { asUnknown } from '../../errors.js';
-import { clientText, groupClients } from '../../status/clients.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { growthOf, recently, recentQuery, totalOf } from '../facts/flows.js';
-import { whyNoRates } from '../facts/missing-data.js';
-import { askEach, isUnanswered, unanswered } from '../facts/node-queries.js';
-import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.js';
+import { type Channel, type Connection, channelItems } from '../../api/connections.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { statisticsModeOf } from '../../api/overview.ts';
+import { asRecord, expectObject, rateOf, streamItems } from '../../api/shapes.ts';
+import type { Exchange } from '../../api/topology.ts';
+import { asUnknown } from '../../errors.ts';
+import { clientText, groupClients } from '../../status/clients.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { growthOf, recently, recentQuery, totalOf } from '../facts/flows.ts';
+import { whyNoRates } from '../facts/missing-data.ts';
+import { askEach, isUnanswered, unanswered } from '../facts/node-queries.ts';
+import { type AnsweringNode, answering, type Snapshot } from '../facts/snapshot.ts';
 import {
   formatNumber,
   joinNames,
@@ -21,7 +21,7 @@ import {
   type Outcome,
   outcome,
   queueName,
-} from '../finding.js';
+} from '../finding.ts';
 
 const counters = ['drop_unroutable', 'return_unroutable'];
 

@@ -1,10 +1,10 @@
-import { type Connection, connectionItems } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
-import { visible } from '../../format/visible.js';
-import { compareVersions, type Feature, gainsFeature, hasFeature } from '../../versions/capabilities.js';
-import type { Setting } from '../../versions/config-settings.js';
-import type { Severity } from './findings.js';
+import { type Connection, connectionItems } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { visible } from '../../format/visible.ts';
+import { compareVersions, type Feature, gainsFeature, hasFeature } from '../../versions/capabilities.ts';
+import type { Setting } from '../../versions/config-settings.ts';
+import type { Severity } from './findings.ts';
 
 interface ClientChange {
   readonly comesWith: Feature;

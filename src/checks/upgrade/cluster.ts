@@ -1,9 +1,9 @@
-import type { FeatureFlag } from '../../api/feature-flags.js';
-import type { ClusterNode } from '../../api/nodes.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { flagsRequiredBefore } from '../../versions/version-requirements.js';
-import type { Severity } from './findings.js';
-import type { Hop } from './path.js';
+import type { FeatureFlag } from '../../api/feature-flags.ts';
+import type { ClusterNode } from '../../api/nodes.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { flagsRequiredBefore } from '../../versions/version-requirements.ts';
+import type { Severity } from './findings.ts';
+import type { Hop } from './path.ts';
 
 export interface OffFlag extends FeatureFlag {
   readonly isRequired: boolean;

@@ -1,6 +1,6 @@
-import type { Overview } from '../../api/overview.js';
-import { seriesOf } from '../../versions/capabilities.js';
-import { schemaRules } from '../../versions/config-keys.js';
+import type { Overview } from '../../api/overview.ts';
+import { seriesOf } from '../../versions/capabilities.ts';
+import { schemaRules } from '../../versions/config-keys.ts';
 import {
   type ConfigChange,
   configDefaults,
@@ -9,12 +9,12 @@ import {
   pluginChangesBetween,
   shippedPlugins,
   withoutMnesia,
-} from '../../versions/config-rules.js';
-import { type Setting, settingsOf } from '../../versions/config-settings.js';
-import { entersSpan, type VersionSpan } from '../../versions/upgrade-path.js';
-import { fromOverview } from '../features/flag-guard.js';
-import type { RunFinding } from '../finding.js';
-import { finding } from './findings.js';
+} from '../../versions/config-rules.ts';
+import { type Setting, settingsOf } from '../../versions/config-settings.ts';
+import { entersSpan, type VersionSpan } from '../../versions/upgrade-path.ts';
+import { fromOverview } from '../features/flag-guard.ts';
+import type { RunFinding } from '../finding.ts';
+import { finding } from './findings.ts';
 
 /** Returns the finding about `subject`. Its text ends with the source. */
 export function withSource(

@@ -1,11 +1,11 @@
-import type { Fields } from '../../api/definitions.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { findNewRefusals, type Refusal } from '../../versions/refusals/refusals.js';
-import type { ObjectFilter } from '../features/features.js';
-import { judgeDefinitions, refusableKinds } from '../topology/live-definitions.js';
-import { levelOfUse } from './deprecations.js';
-import type { Severity } from './findings.js';
-import type { Hop } from './path.js';
+import type { Fields } from '../../api/definitions.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { findNewRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
+import type { ObjectFilter } from '../features/features.ts';
+import { judgeDefinitions, refusableKinds } from '../topology/live-definitions.ts';
+import { levelOfUse } from './deprecations.ts';
+import type { Severity } from './findings.ts';
+import type { Hop } from './path.ts';
 
 interface Way extends Hop {
   /** Default: one hop. */

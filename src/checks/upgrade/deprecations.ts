@@ -1,7 +1,7 @@
-import { entersSpan } from '../../versions/upgrade-path.js';
-import { deniedSince } from '../../versions/version-requirements.js';
-import type { Severity } from './findings.js';
-import type { Hop } from './path.js';
+import { entersSpan } from '../../versions/upgrade-path.ts';
+import { deniedSince } from '../../versions/version-requirements.ts';
+import type { Severity } from './findings.ts';
+import type { Hop } from './path.ts';
 
 export function becomesDenied(feature: string, { from, to }: Hop): boolean {
   const denial = deniedSince[feature];

@@ -1,5 +1,5 @@
-import type { Override } from '../../cluster/stored-runs/run-options.js';
-import type { RunFinding } from '../finding.js';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
+import type { RunFinding } from '../finding.ts';
 
 export type Severity = 'blocker' | 'warning';
 

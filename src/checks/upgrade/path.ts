@@ -1,13 +1,13 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { seriesOf } from '../../versions/capabilities.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { seriesOf } from '../../versions/capabilities.ts';
 import {
   checkUpgradePath,
   isUntestedHop,
   type PathFacts,
   type PathVerdict,
   pathWarnings,
-} from '../../versions/upgrade-path.js';
-import { finding } from './findings.js';
+} from '../../versions/upgrade-path.ts';
+import { finding } from './findings.ts';
 
 export interface Hop {
   readonly from: string;

@@ -1,9 +1,9 @@
-import type { Channel } from '../../api/connections.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { streamItems } from '../../api/shapes.js';
-import { visible } from '../../format/visible.js';
-import { flowOf, readClusterFlow, sampleQuery, type Window } from '../facts/flows.js';
-import type { RunFinding, Subject } from '../finding.js';
+import type { Channel } from '../../api/connections.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { streamItems } from '../../api/shapes.ts';
+import { visible } from '../../format/visible.ts';
+import { flowOf, readClusterFlow, sampleQuery, type Window } from '../facts/flows.ts';
+import type { RunFinding, Subject } from '../finding.ts';
 
 /** A flow is steady after about a minute. */
 const window: Window = { seconds: 120, step: 5 };

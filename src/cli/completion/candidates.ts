@@ -1,12 +1,12 @@
-import { liveNames } from '../../cluster/live-names.js';
-import { thisMachine } from '../../config/addresses.js';
-import { type Config, readConfig } from '../../config/config-file.js';
-import type { SettingsFlags } from '../../config/flags-and-env.js';
-import { resolveSettings } from '../../config/settings.js';
-import { visible } from '../../format/visible.js';
-import type { CliProcess } from '../process/process.js';
-import { invokedTool } from '../process/program.js';
-import type { CompletionSource } from './sources.js';
+import { liveNames } from '../../cluster/live-names.ts';
+import { thisMachine } from '../../config/addresses.ts';
+import { type Config, readConfig } from '../../config/config-file.ts';
+import type { SettingsFlags } from '../../config/flags-and-env.ts';
+import { resolveSettings } from '../../config/settings.ts';
+import { visible } from '../../format/visible.ts';
+import type { CliProcess } from '../process/process.ts';
+import { invokedTool } from '../process/program.ts';
+import type { CompletionSource } from './sources.ts';
 
 /** A completion candidate: the whole word, including the typed prefix. */
 export interface Candidate {

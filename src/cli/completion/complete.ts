@@ -1,15 +1,15 @@
-import type { CommandClass, Flags } from '../declaration/command.js';
-import { allFlags, displayedFlagName, ownFlags } from '../declaration/command-syntax.js';
-import { helpTopics } from '../declaration/topics.js';
-import { globalFlags } from '../flags/global.js';
-import type { Flag } from '../flags/input.js';
-import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from '../parsing/bridge.js';
-import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../parsing/command-table.js';
-import { mayOffer } from '../parsing/idle-options.js';
-import type { CliProcess } from '../process/process.js';
-import type { PartialLine } from './candidates.js';
-import { type Candidate, type Candidates, findCandidates, matchPrefix, noCandidates } from './candidates.js';
-import { sourceOfArgument, sourceOfFlag } from './sources.js';
+import type { CommandClass, Flags } from '../declaration/command.ts';
+import { allFlags, displayedFlagName, ownFlags } from '../declaration/command-syntax.ts';
+import { helpTopics } from '../declaration/topics.ts';
+import { globalFlags } from '../flags/global.ts';
+import type { Flag } from '../flags/input.ts';
+import { normaliseDashes, splitShortOptions, takesNextWord, valueOptionsOf } from '../parsing/bridge.ts';
+import { type CommandTable, commandsOfTool, findCommand, toolNamed } from '../parsing/command-table.ts';
+import { mayOffer } from '../parsing/idle-options.ts';
+import type { CliProcess } from '../process/process.ts';
+import type { PartialLine } from './candidates.ts';
+import { type Candidate, type Candidates, findCandidates, matchPrefix, noCandidates } from './candidates.ts';
+import { sourceOfArgument, sourceOfFlag } from './sources.ts';
 
 /** Returns the completions of the prefix `typed`, which follows `words`. */
 export async function complete(

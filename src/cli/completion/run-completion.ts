@@ -1,7 +1,7 @@
-import type { CommandTable } from '../parsing/command-table.js';
-import type { CliProcess } from '../process/process.js';
-import { type Candidate, type Candidates, inheritedArguments } from './candidates.js';
-import { complete } from './complete.js';
+import type { CommandTable } from '../parsing/command-table.ts';
+import type { CliProcess } from '../process/process.ts';
+import { type Candidate, type Candidates, inheritedArguments } from './candidates.ts';
+import { complete } from './complete.ts';
 
 /**
  * Implements `rabbitctl __complete SHELL …`, which the `completion` scripts call on each TAB. Prints one candidate per

@@ -1,7 +1,7 @@
-import type { NameKind } from '../../cluster/live-names.js';
-import { policyKeys } from '../../versions/refusals/accepted-keys.js';
-import type { Argument, Flag } from '../flags/input.js';
-import { operatorPolicyDefinition, policyArguments } from '../flags/topology.js';
+import type { NameKind } from '../../cluster/live-names.ts';
+import { policyKeys } from '../../versions/refusals/accepted-keys.ts';
+import type { Argument, Flag } from '../flags/input.ts';
+import { operatorPolicyDefinition, policyArguments } from '../flags/topology.ts';
 
 /** The source of completions for one position in a command line. */
 export type CompletionSource =

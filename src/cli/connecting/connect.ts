@@ -1,24 +1,24 @@
-import { onAbort } from '../../async/on-abort.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { openCluster } from '../../cluster/open.js';
-import { isLocalhost, type LocalMachine, splitUrl, thisMachine } from '../../config/addresses.js';
-import { emptyConfig, readConfig } from '../../config/config-file.js';
-import { type Environment, environmentLayer, readVariable, type SettingsFlags } from '../../config/flags-and-env.js';
-import { findLocalBroker } from '../../config/local-broker.js';
-import { resolveSettings, type Settings } from '../../config/settings.js';
-import { type ReportGap, UsageError } from '../../errors.js';
-import type { AdviceRoute } from '../../text/advice.js';
-import type { CommandClass } from '../declaration/command.js';
-import type { Trial } from '../declaration/context.js';
-import { namedNodes, onManyNodes } from '../declaration/many-nodes.js';
-import type { GlobalFlags } from '../flags/global.js';
-import type { ParsedInput } from '../parsing/parse.js';
-import type { CliProcess } from '../process/process.js';
-import { invokedTool } from '../process/program.js';
-import type { Terminal } from '../process/terminal.js';
-import { onlyReads } from './interruption.js';
-import { createRetry } from './retry.js';
-import { watchRules } from './watch-rules.js';
+import { onAbort } from '../../async/on-abort.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { openCluster } from '../../cluster/open.ts';
+import { isLocalhost, type LocalMachine, splitUrl, thisMachine } from '../../config/addresses.ts';
+import { emptyConfig, readConfig } from '../../config/config-file.ts';
+import { type Environment, environmentLayer, readVariable, type SettingsFlags } from '../../config/flags-and-env.ts';
+import { findLocalBroker } from '../../config/local-broker.ts';
+import { resolveSettings, type Settings } from '../../config/settings.ts';
+import { type ReportGap, UsageError } from '../../errors.ts';
+import type { AdviceRoute } from '../../text/advice.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import type { Trial } from '../declaration/context.ts';
+import { namedNodes, onManyNodes } from '../declaration/many-nodes.ts';
+import type { GlobalFlags } from '../flags/global.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
+import type { CliProcess } from '../process/process.ts';
+import { invokedTool } from '../process/program.ts';
+import type { Terminal } from '../process/terminal.ts';
+import { onlyReads } from './interruption.ts';
+import { createRetry } from './retry.ts';
+import { watchRules } from './watch-rules.ts';
 
 /** Resolves the settings and creates their cluster without connecting. Throws ConfigError, UsageError or DataError. */
 export async function connect(
@@ -65,7 +65,7 @@ export async function connect(
   const route =
     detour === undefined || command.needs.via === 'local'
       ? { settings, context }
-      : await (await import('../../cluster/named-cluster.js')).guardNamedCluster(
+      : await (await import('../../cluster/named-cluster.ts')).guardNamedCluster(
           settings,
           detour,
           context,

@@ -1,8 +1,8 @@
 // How a command that only reads ends soon after Ctrl-C or TERM, whether or not it heeds its signal.
 
-import { onAbort } from '../../async/on-abort.js';
-import { Interrupted } from '../../errors.js';
-import type { Invocation } from './invocation.js';
+import { onAbort } from '../../async/on-abort.ts';
+import { Interrupted } from '../../errors.ts';
+import type { Invocation } from './invocation.ts';
 
 /** ms that a command has to end by itself, with its own last words. */
 const grace = 1000;
@@ -33,7 +33,7 @@ export function abandonAfterSignal<Value>(work: Promise<Value>, signal: AbortSig
     let timer: NodeJS.Timeout | undefined;
     const giveUp = async () => {
       // A node tool that is left alone would run on.
-      if (!(await import('../../ssh/follow.js')).isEndingPrograms()) reject(new Interrupted('interrupted'));
+      if (!(await import('../../ssh/follow.ts')).isEndingPrograms()) reject(new Interrupted('interrupted'));
     };
     const onSignal = () => {
       timer = setInterval(() => giveUp().catch(reject), grace);

@@ -1,11 +1,11 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Settings } from '../../config/settings.js';
-import type { CommandClass, CommandInstance } from '../declaration/command.js';
-import type { ParsedInput } from '../parsing/parse.js';
-import type { Gaps } from '../printing/gaps.js';
-import type { OutputPlan } from '../printing/output-plan.js';
-import type { CliProcess } from '../process/process.js';
-import type { Terminal } from '../process/terminal.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { CommandClass, CommandInstance } from '../declaration/command.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
+import type { Gaps } from '../printing/gaps.ts';
+import type { OutputPlan } from '../printing/output-plan.ts';
+import type { CliProcess } from '../process/process.ts';
+import type { Terminal } from '../process/terminal.ts';
 
 /** One call of a command, after `init`. */
 export interface Invocation {

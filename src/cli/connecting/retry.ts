@@ -1,12 +1,12 @@
-import type { Node } from '../../cluster/cluster.js';
-import { Retry } from '../../cluster/retry.js';
-import { hasNotConnected } from '../../cluster/tool-connection.js';
-import { MissingProgram, Unavailable, UsageError } from '../../errors.js';
-import type { PassThroughResult, Sink } from '../../format/result.js';
-import { takesRetry } from '../declaration/command-syntax.js';
-import { onManyNodes } from '../declaration/many-nodes.js';
-import { neverStarted, throwIfNodeDown } from '../fallback/node-tool-failover.js';
-import type { Invocation } from './invocation.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { Retry } from '../../cluster/retry.ts';
+import { hasNotConnected } from '../../cluster/tool-connection.ts';
+import { MissingProgram, Unavailable, UsageError } from '../../errors.ts';
+import type { PassThroughResult, Sink } from '../../format/result.ts';
+import { takesRetry } from '../declaration/command-syntax.ts';
+import { onManyNodes } from '../declaration/many-nodes.ts';
+import { neverStarted, throwIfNodeDown } from '../fallback/node-tool-failover.ts';
+import type { Invocation } from './invocation.ts';
 
 /** Returns the state of --retry, if it is given. Throws UsageError for a command that cannot honour it. */
 export function createRetry({

@@ -1,9 +1,9 @@
-import type { Settings, WatchRules } from '../../config/settings.js';
-import type { ReportGap } from '../../errors.js';
-import type { CommandClass } from '../declaration/command.js';
-import type { ParsedInput } from '../parsing/parse.js';
-import { invokedTool } from '../process/program.js';
-import { onlyReads } from './interruption.js';
+import type { Settings, WatchRules } from '../../config/settings.ts';
+import type { ReportGap } from '../../errors.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
+import { invokedTool } from '../process/program.ts';
+import { onlyReads } from './interruption.ts';
 
 /** What a command does beside a sick member. */
 export function watchRules(

@@ -1,4 +1,4 @@
-import type { Tag } from './command.js';
+import type { Tag } from './command.ts';
 
 // The lines that whole-cluster commands share in their `needs`.
 

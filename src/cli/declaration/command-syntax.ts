@@ -1,9 +1,9 @@
-import type { Flag } from '../flags/input.js';
-import { listFlags } from '../flags/list.js';
-import { valueName } from '../flags/value-names.js';
-import { displayedCommandName, programName } from '../process/program.js';
-import type { CommandClass, Flags } from './command.js';
-import { manyNodesFlags } from './many-nodes.js';
+import type { Flag } from '../flags/input.ts';
+import { listFlags } from '../flags/list.ts';
+import { valueName } from '../flags/value-names.ts';
+import { displayedCommandName, programName } from '../process/program.ts';
+import type { CommandClass, Flags } from './command.ts';
+import { manyNodesFlags } from './many-nodes.ts';
 
 export const takesSecret = (command: CommandClass): boolean => Object.values(command.args).some(({ secret }) => secret);
 

@@ -1,13 +1,13 @@
 import type { Config } from '@oclif/core';
-import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
-import type { Settings } from '../../config/settings.js';
-import type { PassThroughResult, Result } from '../../format/result.js';
-import type { Loss } from '../../queues/loss.js';
-import type { Argument, Flag } from '../flags/input.js';
-import type { CliProcess } from '../process/process.js';
-import type { Tool } from '../process/program.js';
-import type { Context, NodeToolOptions } from './context.js';
-import type { Section } from './topics.js';
+import type { Cluster, NodeVersion } from '../../cluster/cluster.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { PassThroughResult, Result } from '../../format/result.ts';
+import type { Loss } from '../../queues/loss.ts';
+import type { Argument, Flag } from '../flags/input.ts';
+import type { CliProcess } from '../process/process.ts';
+import type { Tool } from '../process/program.ts';
+import type { Context, NodeToolOptions } from './context.ts';
+import type { Section } from './topics.ts';
 
 // All that src/cli knows of a command. BaseCommand implements both interfaces, and has the defaults.
 

@@ -1,13 +1,13 @@
-import type { Cluster, Node, NodeVersion } from '../../cluster/cluster.js';
-import type { Config } from '../../config/config-file.js';
-import type { Settings } from '../../config/settings.js';
-import type { ReportGap } from '../../errors.js';
-import type { StreamColours } from '../../format/colours.js';
-import type { PassThroughResult } from '../../format/result.js';
-import type { Loss } from '../../queues/loss.js';
-import type { GlobalFlags } from '../flags/global.js';
-import type { FullScreen, FullScreenEvents } from '../process/full-screen.js';
-import type { Screen } from '../process/process.js';
+import type { Cluster, Node, NodeVersion } from '../../cluster/cluster.ts';
+import type { Config } from '../../config/config-file.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { ReportGap } from '../../errors.ts';
+import type { StreamColours } from '../../format/colours.ts';
+import type { PassThroughResult } from '../../format/result.ts';
+import type { Loss } from '../../queues/loss.ts';
+import type { GlobalFlags } from '../flags/global.ts';
+import type { FullScreen, FullScreenEvents } from '../process/full-screen.ts';
+import type { Screen } from '../process/process.ts';
 
 /** A command's `this.context`: its only access to the outside world. */
 export interface Context<Args, Flags> {

@@ -1,9 +1,9 @@
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { UsageError } from '../../errors.js';
-import type { GlobalFlags } from '../flags/global.js';
-import { flag, integer, option, rabbitctlOnly } from '../flags/input.js';
-import type { Terminal } from '../process/terminal.js';
-import type { CommandClass } from './command.js';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { UsageError } from '../../errors.ts';
+import type { GlobalFlags } from '../flags/global.ts';
+import { flag, integer, option, rabbitctlOnly } from '../flags/input.ts';
+import type { Terminal } from '../process/terminal.ts';
+import type { CommandClass } from './command.ts';
 
 /** Options of commands that can run on several nodes at once. */
 export const manyNodesFlags = {

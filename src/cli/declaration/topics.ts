@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { programPath } from '../process/program.js';
+import { programPath } from '../process/program.ts';
 
 /** The commands of the first screen, with summaries that fit one line of 80 columns. */
 export const firstCommands: readonly (readonly [string, string])[] = [

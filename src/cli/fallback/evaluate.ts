@@ -1,9 +1,9 @@
-import type { Node } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import type { PassThroughResult } from '../../format/result.js';
-import type { Context, NodeToolOptions } from '../declaration/context.js';
-import { combineFailures, type NodeToolFailure } from './node-tool.js';
-import { neverStarted, throwIfNodeDown } from './node-tool-failover.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { PassThroughResult } from '../../format/result.ts';
+import type { Context, NodeToolOptions } from '../declaration/context.ts';
+import { combineFailures, type NodeToolFailure } from './node-tool.ts';
+import { neverStarted, throwIfNodeDown } from './node-tool-failover.ts';
 
 interface Evaluation {
   /** Must be safe to evaluate twice. */

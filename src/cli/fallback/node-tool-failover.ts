@@ -1,5 +1,5 @@
-import { type CliError, ConfigError, NotPermitted, Unavailable } from '../../errors.js';
-import type { PassThroughResult, Sink } from '../../format/result.js';
+import { type CliError, ConfigError, NotPermitted, Unavailable } from '../../errors.ts';
+import type { PassThroughResult, Sink } from '../../format/result.ts';
 
 /**
  * Enables failover between node tools. A tool that finds the application stopped has done nothing, so `start` hides its

@@ -1,6 +1,6 @@
-import type { Node } from '../../cluster/cluster.js';
-import { isServerError } from '../../cluster/fallback.js';
-import type { Settings } from '../../config/settings.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { isServerError } from '../../cluster/fallback.ts';
+import type { Settings } from '../../config/settings.ts';
 import {
   CliError,
   DataError,
@@ -10,13 +10,13 @@ import {
   OutputWithheld,
   PartlyOverHttp,
   Unavailable,
-} from '../../errors.js';
-import type { PassThroughResult } from '../../format/result.js';
-import type { ExecOptions } from '../../ssh/host.js';
-import { describeVersionRange, hasCommand } from '../../versions/command-versions.js';
-import type { CommandClass } from '../declaration/command.js';
-import type { NodeToolOptions } from '../declaration/context.js';
-import type { ParsedInput } from '../parsing/parse.js';
+} from '../../errors.ts';
+import type { PassThroughResult } from '../../format/result.ts';
+import type { ExecOptions } from '../../ssh/host.ts';
+import { describeVersionRange, hasCommand } from '../../versions/command-versions.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import type { NodeToolOptions } from '../declaration/context.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
 
 /**
  * The fallback rule, which spans both transports. Returns why the node tool should answer instead of HTTP, or undefined
@@ -195,7 +195,7 @@ export function passThroughTool(
   return {
     kind: 'passed',
     start: async (sink) => {
-      const { streamTool } = await import('../../cluster/tool-call.js');
+      const { streamTool } = await import('../../cluster/tool-call.ts');
       return streamTool(node, tool, argv, options).start(sink);
     },
   };

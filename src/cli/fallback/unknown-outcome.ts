@@ -1,6 +1,6 @@
-import { NotOverHttp } from '../../errors.js';
-import { nothing, type Result } from '../../format/result.js';
-import type { Context } from '../declaration/context.js';
+import { NotOverHttp } from '../../errors.ts';
+import { nothing, type Result } from '../../format/result.ts';
+import type { Context } from '../declaration/context.ts';
 
 /**
  * Handles an action whose outcome HTTP does not report: throws NotOverHttp with `reason` to fall back to the node tool.

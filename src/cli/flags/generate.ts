@@ -1,10 +1,10 @@
 import { isIP, isIPv4 } from 'node:net';
-import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.js';
-import { UsageError } from '../../errors.js';
-import { nearest } from '../../text/nearest.js';
-import { parseSize, plainVersion } from '../../text/quantities.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { newestTestedSeries } from '../../versions/upgrade-path.js';
+import { type BalancerProtocol, protocolNames } from '../../cluster/load-balancer.ts';
+import { UsageError } from '../../errors.ts';
+import { nearest } from '../../text/nearest.ts';
+import { parseSize, plainVersion } from '../../text/quantities.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { newestTestedSeries } from '../../versions/upgrade-path.ts';
 import {
   accumulates,
   oneOf,
@@ -14,8 +14,8 @@ import {
   rabbitctlOnly,
   takes,
   withDefault,
-} from './input.js';
-import { count } from './topology.js';
+} from './input.ts';
+import { count } from './topology.ts';
 
 type Ports = Readonly<Record<string, number>>;
 

@@ -8,7 +8,7 @@ import {
   rabbitctlOnly,
   seconds,
   type Values,
-} from './input.js';
+} from './input.ts';
 
 const ignored = () =>
   rabbitctlOnly({ ...option('accepted under the name of a node tool'), hidden: true, ignored: true });

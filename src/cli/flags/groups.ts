@@ -1,4 +1,4 @@
-import type { Flag } from './input.js';
+import type { Flag } from './input.ts';
 
 /** The headings under which help lists options, in order. An option without a group is under the first. */
 export const optionGroups = [

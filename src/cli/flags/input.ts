@@ -1,8 +1,8 @@
 import { Args, type Command, Flags, type Interfaces } from '@oclif/core';
-import type { NameKind } from '../../cluster/live-names.js';
-import { DataError, type ErrorFacts, UsageError } from '../../errors.js';
-import { commandHere } from '../../text/advice.js';
-import { likelyMeaning, parseDuration, parseSize, plainVersion, rounded } from '../../text/quantities.js';
+import type { NameKind } from '../../cluster/live-names.ts';
+import { DataError, type ErrorFacts, UsageError } from '../../errors.ts';
+import { commandHere } from '../../text/advice.ts';
+import { likelyMeaning, parseDuration, parseSize, plainVersion, rounded } from '../../text/quantities.ts';
 
 // oclif arguments and flags with the defaults and error texts that all commands share.
 

@@ -1,10 +1,10 @@
-import { readSecretFile } from '../../config/secrets.js';
-import { DataError, UsageError } from '../../errors.js';
-import { hideInUri } from '../../text/hide-secrets.js';
-import { decodeLines } from '../../text/text-lines.js';
-import { duration, flag, oneOf, option, parsedOption, vhost } from './input.js';
-import { ifNotExists } from './scripts.js';
-import { count } from './topology.js';
+import { readSecretFile } from '../../config/secrets.ts';
+import { DataError, UsageError } from '../../errors.ts';
+import { hideInUri } from '../../text/hide-secrets.ts';
+import { decodeLines } from '../../text/text-lines.ts';
+import { duration, flag, oneOf, option, parsedOption, vhost } from './input.ts';
+import { ifNotExists } from './scripts.ts';
+import { count } from './topology.ts';
 
 /** The options that shovels and upstreams share. */
 export const linkFlags = {

@@ -1,12 +1,12 @@
-import { collectItems } from '../../async/items.js';
-import { UsageError } from '../../errors.js';
-import { Float, type Term } from '../../format/erlang/term.js';
-import { type Result, type Row, type Rows, unknownCell } from '../../format/result.js';
-import { isNumber, tableCell } from '../../format/table-cell.js';
-import { nearest } from '../../text/nearest.js';
-import { parseSize } from '../../text/quantities.js';
-import { type Flag, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.js';
-import { parseNamePattern } from './name-pattern.js';
+import { collectItems } from '../../async/items.ts';
+import { UsageError } from '../../errors.ts';
+import { Float, type Term } from '../../format/erlang/term.ts';
+import { type Result, type Row, type Rows, unknownCell } from '../../format/result.ts';
+import { isNumber, tableCell } from '../../format/table-cell.ts';
+import { nearest } from '../../text/nearest.ts';
+import { parseSize } from '../../text/quantities.ts';
+import { type Flag, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.ts';
+import { parseNamePattern } from './name-pattern.ts';
 
 export interface RowFilter {
   readonly column: string;

@@ -1,8 +1,8 @@
-import type { DeclaredOverrides } from '../../cluster/stored-runs/run-options.js';
-import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.js';
-import { grouped } from './groups.js';
-import { flag, rabbitctlOnly, withAction, words } from './input.js';
-import { rollingFlags } from './rolling.js';
+import type { DeclaredOverrides } from '../../cluster/stored-runs/run-options.ts';
+import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.ts';
+import { grouped } from './groups.ts';
+import { flag, rabbitctlOnly, withAction, words } from './input.ts';
+import { rollingFlags } from './rolling.ts';
 
 /** `drain-node NODE`, `drain-node plan NODE`, `drain-node status`. */
 export const nodeArguments = {

@@ -1,5 +1,5 @@
-import { DataError, UsageError } from '../../errors.js';
-import { flag } from './input.js';
+import { DataError, UsageError } from '../../errors.ts';
+import { flag } from './input.ts';
 
 /** Options that select the running node or its files, for reading and for changing. */
 export const readModeFlags = { online: flag('query the running node'), offline: flag('only read the files') };

@@ -1,6 +1,6 @@
-import { DataError, UsageError } from '../../errors.js';
-import { droppableFeatures, highDeliveryLimit } from '../../queues/quorum/settings.js';
-import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.js';
+import { DataError, UsageError } from '../../errors.ts';
+import { droppableFeatures, highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.ts';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];

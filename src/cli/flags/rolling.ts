@@ -1,6 +1,6 @@
-import { UsageError } from '../../errors.js';
-import { likelyMeaning, parseDuration } from '../../text/quantities.js';
-import { grouped } from './groups.js';
+import { UsageError } from '../../errors.ts';
+import { likelyMeaning, parseDuration } from '../../text/quantities.ts';
+import { grouped } from './groups.ts';
 import {
   type Arg,
   accumulates,
@@ -19,7 +19,7 @@ import {
   text,
   withAction,
   withDefault,
-} from './input.js';
+} from './input.ts';
 
 /** The subcommands of a rolling operation. */
 export const operationActions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

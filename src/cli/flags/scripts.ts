@@ -1,5 +1,5 @@
-import { AlreadyExists, type DataError, NothingToRemove } from '../../errors.js';
-import { type Flag, flag, rabbitctlOnly } from './input.js';
+import { AlreadyExists, type DataError, NothingToRemove } from '../../errors.ts';
+import { type Flag, flag, rabbitctlOnly } from './input.ts';
 
 // Each pattern matches the start of a refusal of the server, or of the node tools in every version, whose words rabbitctl
 // repeats over HTTP. A refusal in rabbitctl's own words has a class instead.

@@ -1,7 +1,7 @@
-import { parseJson } from '../../api/json.js';
-import { DataError, UsageError } from '../../errors.js';
-import { parseDuration, parseSize } from '../../text/quantities.js';
-import { jsonText, repeatedOption } from './input.js';
+import { parseJson } from '../../api/json.ts';
+import { DataError, UsageError } from '../../errors.ts';
+import { parseDuration, parseSize } from '../../text/quantities.ts';
+import { jsonText, repeatedOption } from './input.ts';
 
 /** `--set` and `--unset`, for the keys of a policy or the arguments of a queue. TAB offers `keys`. */
 export const settingFlags = (noun: string, example: string, keys: readonly string[]) => ({

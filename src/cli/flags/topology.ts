@@ -1,4 +1,4 @@
-import { DataError, UsageError } from '../../errors.js';
+import { DataError, UsageError } from '../../errors.ts';
 import {
   flag,
   integer,
@@ -14,8 +14,8 @@ import {
   text,
   vhost,
   withDefault,
-} from './input.js';
-import { parseNamePattern } from './name-pattern.js';
+} from './input.ts';
+import { parseNamePattern } from './name-pattern.ts';
 
 /** JSON given by an option, parsed when it is used. */
 export const jsonOption = (description: string): OptionFlag<JsonText | undefined> =>

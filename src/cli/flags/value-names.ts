@@ -1,4 +1,4 @@
-import type { Flag } from './input.js';
+import type { Flag } from './input.ts';
 
 /** Names an option's value in the help: by its `helpValue`, by the table, or as the option's last word (`--ack-mode MODE`). */
 export function valueName(option: string, flag: Flag): string {

@@ -1,8 +1,8 @@
 import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
-import { defaultConfigFile } from '../../config/config-file.js';
-import type { Environment } from '../../config/flags-and-env.js';
-import type { CommandClass } from '../declaration/command.js';
-import { displayedFlagName, ownFlags, usageLine } from '../declaration/command-syntax.js';
+import { defaultConfigFile } from '../../config/config-file.ts';
+import type { Environment } from '../../config/flags-and-env.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { displayedFlagName, ownFlags, usageLine } from '../declaration/command-syntax.ts';
 import {
   actions,
   connectExamples,
@@ -18,14 +18,14 @@ import {
   sections,
   sectionWords,
   upgradeCommands,
-} from '../declaration/topics.js';
-import { globalFlags } from '../flags/global.js';
-import { optionGroups } from '../flags/groups.js';
-import type { Flag } from '../flags/input.js';
-import { valueName } from '../flags/value-names.js';
-import type { CommandSummary, CommandTable } from '../parsing/command-table.js';
-import { displayedCommandName, programName } from '../process/program.js';
-import { commandRequirements } from './requirements.js';
+} from '../declaration/topics.ts';
+import { globalFlags } from '../flags/global.ts';
+import { optionGroups } from '../flags/groups.ts';
+import type { Flag } from '../flags/input.ts';
+import { valueName } from '../flags/value-names.ts';
+import type { CommandSummary, CommandTable } from '../parsing/command-table.ts';
+import { displayedCommandName, programName } from '../process/program.ts';
+import { commandRequirements } from './requirements.ts';
 
 /** oclif's help, with commands grouped by section. Each method returns plain text that fits the stream's width. */
 export class RabbitHelp extends Help {

@@ -1,5 +1,5 @@
-import { describeVersionRange } from '../../versions/command-versions.js';
-import type { CommandSpec } from '../declaration/command.js';
+import { describeVersionRange } from '../../versions/command-versions.ts';
+import type { CommandSpec } from '../declaration/command.ts';
 
 /** Lists a command's requirements, one per line: access to the node, user tag, plugin and version. */
 export function commandRequirements(name: string, command: CommandSpec): readonly string[] {

@@ -1,7 +1,7 @@
-import { UsageError } from '../../errors.js';
-import type { Flags } from '../declaration/command.js';
-import { globalFlags } from '../flags/global.js';
-import type { Flag } from '../flags/input.js';
+import { UsageError } from '../../errors.ts';
+import type { Flags } from '../declaration/command.ts';
+import { globalFlags } from '../flags/global.ts';
+import type { Flag } from '../flags/input.ts';
 
 // Rewrites a rabbitmqctl-style command line for oclif.
 

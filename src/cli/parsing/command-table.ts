@@ -1,8 +1,8 @@
 import type { Config } from '@oclif/core';
-import { commandToType } from '../../text/advice.js';
-import type { CommandClass } from '../declaration/command.js';
-import { type Tool, tools } from '../process/program.js';
-import { type CommandLine, splitCommandLine, valueOptionsOf } from './bridge.js';
+import { commandToType } from '../../text/advice.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { type Tool, tools } from '../process/program.ts';
+import { type CommandLine, splitCommandLine, valueOptionsOf } from './bridge.ts';
 
 /** Command metadata available without loading the command's file. */
 export interface CommandSummary {

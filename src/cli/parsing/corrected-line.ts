@@ -1,11 +1,11 @@
-import type { CliError } from '../../errors.js';
-import { redactedLine } from '../../ssh/redact.js';
-import { commandHere } from '../../text/advice.js';
-import { hideInUri } from '../../text/hide-secrets.js';
-import type { CommandClass } from '../declaration/command.js';
-import { allFlags, takesSecret } from '../declaration/command-syntax.js';
-import { displayedCommandName, programName } from '../process/program.js';
-import { forOclif, unescapeValue } from './bridge.js';
+import type { CliError } from '../../errors.ts';
+import { redactedLine } from '../../ssh/redact.ts';
+import { commandHere } from '../../text/advice.ts';
+import { hideInUri } from '../../text/hide-secrets.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { allFlags, takesSecret } from '../declaration/command-syntax.ts';
+import { displayedCommandName, programName } from '../process/program.ts';
+import { forOclif, unescapeValue } from './bridge.ts';
 
 /** Adds the command line with the error's correction to its hint, unless that line would repeat a secret. */
 export function withCorrectedLine(

@@ -1,8 +1,8 @@
-import { toolOption } from '../../cluster/tool-words.js';
-import type { Settings } from '../../config/settings.js';
-import type { CommandClass } from '../declaration/command.js';
-import { operationActions } from '../flags/rolling.js';
-import type { ParsedInput } from './parse.js';
+import { toolOption } from '../../cluster/tool-words.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { operationActions } from '../flags/rolling.ts';
+import type { ParsedInput } from './parse.ts';
 
 /** Puts the cluster's default virtual host where the command would take `/`. Where no -p means all, it stays so. */
 export function withDefaultVhost(command: CommandClass, input: ParsedInput, { vhost }: Settings): ParsedInput {

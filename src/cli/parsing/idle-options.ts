@@ -1,9 +1,9 @@
-import { UsageError } from '../../errors.js';
-import type { CommandClass } from '../declaration/command.js';
-import { allFlags, ownFlags, takesRetry } from '../declaration/command-syntax.js';
-import { operationActions } from '../flags/rolling.js';
-import { invokedTool } from '../process/program.js';
-import type { BridgedLine } from './bridge.js';
+import { UsageError } from '../../errors.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { allFlags, ownFlags, takesRetry } from '../declaration/command-syntax.ts';
+import { operationActions } from '../flags/rolling.ts';
+import { invokedTool } from '../process/program.ts';
+import type { BridgedLine } from './bridge.ts';
 
 // Options that the parser knows, but that would have no effect on a command line.
 

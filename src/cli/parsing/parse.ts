@@ -1,13 +1,13 @@
 import { Errors, type Interfaces, Parser } from '@oclif/core';
-import { toolOption } from '../../cluster/tool-words.js';
-import { CliError, UsageError } from '../../errors.js';
-import type { Arguments, CommandClass, Flags } from '../declaration/command.js';
-import { allFlags, takesSecret, usageLine } from '../declaration/command-syntax.js';
-import { type GlobalFlags, requestedFormatter } from '../flags/global.js';
-import { type Flag, flag, type OptionFlag, rabbitctlOnly } from '../flags/input.js';
-import { invokedTool } from '../process/program.js';
-import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.js';
-import { withoutIdleOptions } from './idle-options.js';
+import { toolOption } from '../../cluster/tool-words.ts';
+import { CliError, UsageError } from '../../errors.ts';
+import type { Arguments, CommandClass, Flags } from '../declaration/command.ts';
+import { allFlags, takesSecret, usageLine } from '../declaration/command-syntax.ts';
+import { type GlobalFlags, requestedFormatter } from '../flags/global.ts';
+import { type Flag, flag, type OptionFlag, rabbitctlOnly } from '../flags/input.ts';
+import { invokedTool } from '../process/program.ts';
+import { type BridgedLine, forOclif, unescapeValue, valueOptionsOf } from './bridge.ts';
+import { withoutIdleOptions } from './idle-options.ts';
 
 export interface ParsedInput {
   readonly args: Readonly<Record<string, unknown>>;
@@ -36,7 +36,7 @@ export async function parseInput(
   const verbatim = Object.values(command.args).some((arg) => arg.verbatim);
   const typed = fileAsArgument(command.args, forOclif(argv, flags, verbatim));
   if (typed.unknown.length > 0) {
-    const { invalidOptions } = await import('./unknown-option.js');
+    const { invalidOptions } = await import('./unknown-option.ts');
     throw invalidOptions(command, name, typed);
   }
   const wantsHelp = typed.options.includes('--help');

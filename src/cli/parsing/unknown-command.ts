@@ -1,14 +1,14 @@
-import { UsageError } from '../../errors.js';
-import { commandToType, connectHelp } from '../../text/advice.js';
-import { editDistance, nearest } from '../../text/nearest.js';
-import { connectWords, helpTopics } from '../declaration/topics.js';
-import { globalFlags } from '../flags/global.js';
-import type { Flag } from '../flags/input.js';
-import type { CliProcess } from '../process/process.js';
-import { programName, type Tool } from '../process/program.js';
-import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.js';
-import { relatedCommands, translateSynonym } from './command-synonyms.js';
-import { type CommandTable, commandsOfTool, toolNamed } from './command-table.js';
+import { UsageError } from '../../errors.ts';
+import { commandToType, connectHelp } from '../../text/advice.ts';
+import { editDistance, nearest } from '../../text/nearest.ts';
+import { connectWords, helpTopics } from '../declaration/topics.ts';
+import { globalFlags } from '../flags/global.ts';
+import type { Flag } from '../flags/input.ts';
+import type { CliProcess } from '../process/process.ts';
+import { programName, type Tool } from '../process/program.ts';
+import { normaliseDashes, splitCommandLine, splitShortOptions, takesNextWord, valueOptionsOf } from './bridge.ts';
+import { relatedCommands, translateSynonym } from './command-synonyms.ts';
+import { type CommandTable, commandsOfTool, toolNamed } from './command-table.ts';
 
 /**
  * Builds the unknown-command error, with a hint for another tool's syntax, a typo or a plugin command. `nodeNamed`

@@ -1,14 +1,14 @@
-import { UsageError } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { editDistance, nearest } from '../../text/nearest.js';
-import type { CommandClass } from '../declaration/command.js';
-import { allFlags, takesSecret, usageLine } from '../declaration/command-syntax.js';
-import { globalFlags } from '../flags/global.js';
-import type { Flag } from '../flags/input.js';
-import { type BridgedLine, isGlobalOption, splitCommandLine } from './bridge.js';
-import { translateSynonym } from './command-synonyms.js';
-import type { CommandTable } from './command-table.js';
-import { mayOffer } from './idle-options.js';
+import { UsageError } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { editDistance, nearest } from '../../text/nearest.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { allFlags, takesSecret, usageLine } from '../declaration/command-syntax.ts';
+import { globalFlags } from '../flags/global.ts';
+import type { Flag } from '../flags/input.ts';
+import { type BridgedLine, isGlobalOption, splitCommandLine } from './bridge.ts';
+import { translateSynonym } from './command-synonyms.ts';
+import type { CommandTable } from './command-table.ts';
+import { mayOffer } from './idle-options.ts';
 
 /**
  * Returns the error for an unknown option whose value was mistaken for the command: `--password secret list_users`.

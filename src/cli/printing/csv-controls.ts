@@ -1,8 +1,8 @@
-import type { Term } from '../../format/erlang/term.js';
-import type { Result, Row, Rows } from '../../format/result.js';
-import { tableCell } from '../../format/table-cell.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Context } from '../declaration/context.js';
+import type { Term } from '../../format/erlang/term.ts';
+import type { Result, Row, Rows } from '../../format/result.ts';
+import { tableCell } from '../../format/table-cell.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Context } from '../declaration/context.ts';
 
 /**
  * Escapes tabs and line breaks in CSV fields if the node tool would: 3.8.9 writes \t, \n and \r, 3.10.8 the raw

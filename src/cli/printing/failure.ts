@@ -1,17 +1,17 @@
 import { writeSync } from 'node:fs';
-import { targetHint } from '../../config/node-settings.js';
-import type { Settings } from '../../config/settings.js';
-import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, UsageError } from '../../errors.js';
-import { wantsColour } from '../../format/colours.js';
-import { folded } from '../../format/prose.js';
-import { unhandledFileError } from '../../system/file-error.js';
-import { localFailure } from '../../system/local-failure.js';
-import { isWindows } from '../../system/platform.js';
-import { changedJsonHint } from '../../system/windows-words.js';
-import type { Needs } from '../declaration/command.js';
-import { requestedFormatter } from '../flags/global.js';
-import type { ParsedInput } from '../parsing/parse.js';
-import type { CliProcess } from '../process/process.js';
+import { targetHint } from '../../config/node-settings.ts';
+import type { Settings } from '../../config/settings.ts';
+import { CheckFailed, CliError, DataError, NoSuchUser, TimedOut, Unavailable, UsageError } from '../../errors.ts';
+import { wantsColour } from '../../format/colours.ts';
+import { folded } from '../../format/prose.ts';
+import { unhandledFileError } from '../../system/file-error.ts';
+import { localFailure } from '../../system/local-failure.ts';
+import { isWindows } from '../../system/platform.ts';
+import { changedJsonHint } from '../../system/windows-words.ts';
+import type { Needs } from '../declaration/command.ts';
+import { requestedFormatter } from '../flags/global.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
+import type { CliProcess } from '../process/process.ts';
 
 /**
  * Writes an error to stderr as text or JSON and returns the exit code. If parsing failed, `input` is undefined and
@@ -33,11 +33,11 @@ export async function reportFailure(
       ? /(?:^| )(?:--output[ =]|-[qsl]*o[ =]?)(\w+)/.exec(options.join(' '))?.[1]
       : input.flags.output;
   if (output === 'json' || output === 'ndjson' || output === 'yaml') {
-    const { errorLine } = await import('../../output/print-output.js');
+    const { errorLine } = await import('../../output/print-output.ts');
     proc.stderr.write(errorLine(error, { stack: input?.flags['print-stacktrace'] ?? false, ...(node && { node }) }));
     return exitCode(error, false);
   }
-  const { errorText } = await import('../../format/error-text.js');
+  const { errorText } = await import('../../format/error-text.ts');
   const json = input === undefined ? argvRequestsJson(options) : wantsJson(input);
   const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !options.includes('--no-color'));
   const text = errorText(error, {

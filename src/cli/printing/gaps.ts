@@ -1,4 +1,4 @@
-import { CliError, DataError, NoSuchUser, NotPermitted, type ReportGap } from '../../errors.js';
+import { CliError, DataError, NoSuchUser, NotPermitted, type ReportGap } from '../../errors.ts';
 
 /** The command has printed what it could see. */
 class PartialAnswer extends CliError {

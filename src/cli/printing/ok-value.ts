@@ -1,6 +1,6 @@
-import type { Term } from '../../format/erlang/term.js';
-import { type Result, value } from '../../format/result.js';
-import type { Context } from '../declaration/context.js';
+import type { Term } from '../../format/erlang/term.ts';
+import { type Result, value } from '../../format/result.ts';
+import type { Context } from '../declaration/context.ts';
 
 /** Returns text as the node tools print `{ok, Text}`. JSON adds the node name and may use another form of the value. */
 export async function okValue(

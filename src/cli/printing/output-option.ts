@@ -1,11 +1,11 @@
-import { UsageError } from '../../errors.js';
-import { answerOf } from '../../output/catalogue.js';
-import { formatOutput } from '../../output/print-output.js';
-import type { Answer } from '../../output/shapes/shape.js';
-import { isTable, type OutputFormat } from '../../output/writers.js';
-import type { CommandClass } from '../declaration/command.js';
-import type { ParsedInput } from '../parsing/parse.js';
-import type { OutputPlan } from './output-plan.js';
+import { UsageError } from '../../errors.ts';
+import { answerOf } from '../../output/catalogue.ts';
+import { formatOutput } from '../../output/print-output.ts';
+import type { Answer } from '../../output/shapes/shape.ts';
+import { isTable, type OutputFormat } from '../../output/writers.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
+import type { OutputPlan } from './output-plan.ts';
 
 /**
  * Changes a plan for --output: the command works as it does for JSON, and its Result is converted before it is printed.

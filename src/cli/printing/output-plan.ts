@@ -1,12 +1,12 @@
-import { wantsColour } from '../../format/colours.js';
-import { isMachineReadable, requireFormatter } from '../../format/formatter.js';
-import type { Result } from '../../format/result.js';
-import type { CommandClass } from '../declaration/command.js';
-import { usesPattern } from '../declaration/command-syntax.js';
-import { requestedFormatter } from '../flags/global.js';
-import type { ParsedInput } from '../parsing/parse.js';
-import type { CliProcess } from '../process/process.js';
-import { invokedTool } from '../process/program.js';
+import { wantsColour } from '../../format/colours.ts';
+import { isMachineReadable, requireFormatter } from '../../format/formatter.ts';
+import type { Result } from '../../format/result.ts';
+import type { CommandClass } from '../declaration/command.ts';
+import { usesPattern } from '../declaration/command-syntax.ts';
+import { requestedFormatter } from '../flags/global.ts';
+import type { ParsedInput } from '../parsing/parse.ts';
+import type { CliProcess } from '../process/process.ts';
+import { invokedTool } from '../process/program.ts';
 
 /** The output settings of this invocation, decided once before any request. */
 export interface OutputPlan {
@@ -52,14 +52,14 @@ export async function outputPlan(command: CommandClass, input: ParsedInput, proc
     isCsv: formatter === 'csv',
     outputFormat: formatter.startsWith('json') ? 'json' : formatter === 'erlang' ? 'erlang' : 'text',
     print: async (result, { node, otp = 27 }) => {
-      const { print } = await import('../../format/print.js');
+      const { print } = await import('../../format/print.ts');
       const defaultFormatter =
         result.kind === 'rows' && requested === undefined && !options.forPeople ? result.defaultFormatter : undefined;
       const shown = { ...options, formatter: defaultFormatter ?? formatter, otp };
       return print(result, { ...shown, ...(node === undefined ? {} : { node }) }, streams);
     },
     printBanner: async (banner) => {
-      const { printBanner } = await import('../../format/print.js');
+      const { printBanner } = await import('../../format/print.ts');
       await printBanner({ ...options, otp: 27, banner }, streams);
     },
   };

@@ -1,6 +1,6 @@
 // On Windows a link of `install-links` is a batch file: a symbolic link needs a privilege, and cmd.exe would not run it.
-import { DataError } from '../../errors.js';
-import { calledAs } from './program.js';
+import { DataError } from '../../errors.ts';
+import { calledAs } from './program.ts';
 
 /** Returns a batch file that runs `launcher` as `tool`. Throws DataError for a path that a batch file cannot hold. */
 export function batchLink(launcher: readonly string[], tool: string, profile = process.env.USERPROFILE): string {

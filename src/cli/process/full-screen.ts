@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
-import type { OutStream } from '../../format/outlet.js';
-import { isWindows } from '../../system/platform.js';
-import type { CliProcess, Screen } from './process.js';
+import type { OutStream } from '../../format/outlet.ts';
+import { isWindows } from '../../system/platform.ts';
+import type { CliProcess, Screen } from './process.ts';
 
 /** A full-screen session. Closing it restores the terminal's previous contents. */
 export interface FullScreen extends Screen {

@@ -2,10 +2,10 @@ import { execFile, spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import type { OutStream } from '../../format/outlet.js';
-import { printedWidth } from '../../format/prose.js';
-import { isWindows } from '../../system/platform.js';
-import { type CliProcess, overrideProcess } from './process.js';
+import type { OutStream } from '../../format/outlet.ts';
+import { printedWidth } from '../../format/prose.ts';
+import { isWindows } from '../../system/platform.ts';
+import { type CliProcess, overrideProcess } from './process.ts';
 
 /**
  * Runs `work` on a terminal, and shows its output in a pager if it is longer than the screen. The pager starts after
@@ -47,7 +47,11 @@ class Overflow {
   #heldBytes = 0;
   #released = false;
 
-  constructor(readonly terminal: OutStream) {}
+  readonly terminal: OutStream;
+
+  constructor(terminal: OutStream) {
+    this.terminal = terminal;
+  }
 
   get isHeld(): boolean {
     return this.#held.length > 0;

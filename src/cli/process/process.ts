@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import type { Readable } from 'node:stream';
-import type { LocalMachine } from '../../config/addresses.js';
-import type { OutStream } from '../../format/outlet.js';
-import { isWindows } from '../../system/platform.js';
+import type { LocalMachine } from '../../config/addresses.ts';
+import type { OutStream } from '../../format/outlet.ts';
+import { isWindows } from '../../system/platform.ts';
 
 /** The process as the command pipeline sees it. Tests pass a fake. */
 export interface CliProcess {

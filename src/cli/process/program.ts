@@ -1,7 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { posix, win32 } from 'node:path';
-import { isWindows } from '../../system/platform.js';
+import { isWindows } from '../../system/platform.ts';
 
 /** The node tools. Links let rabbitctl run under their names. */
 export const tools = [

@@ -1,13 +1,13 @@
 import type { Writable } from 'node:stream';
-import { onAbort } from '../../async/on-abort.js';
-import { isToolNotice } from '../../cluster/tool-notice.js';
-import { DataError, Interrupted, UsageError } from '../../errors.js';
-import type { OutStream } from '../../format/outlet.js';
-import { folded } from '../../format/prose.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
-import { decodeLines } from '../../text/text-lines.js';
-import type { FullScreen, FullScreenEvents } from './full-screen.js';
-import type { CliProcess, Screen } from './process.js';
+import { onAbort } from '../../async/on-abort.ts';
+import { isToolNotice } from '../../cluster/tool-notice.ts';
+import { DataError, Interrupted, UsageError } from '../../errors.ts';
+import type { OutStream } from '../../format/outlet.ts';
+import { folded } from '../../format/prose.ts';
+import { hideSecrets } from '../../text/hide-secrets.ts';
+import { decodeLines } from '../../text/text-lines.ts';
+import type { FullScreen, FullScreenEvents } from './full-screen.ts';
+import type { CliProcess, Screen } from './process.ts';
 
 /** Which of rabbitctl's own lines reach stderr. `quiet` omits the notice about asking the node tool. */
 export type NoteLevel = 'all' | 'quiet' | 'none';
@@ -58,7 +58,7 @@ export class Terminal {
 
   /** Enters full-screen mode if there is a terminal. Notes are buffered until it closes. */
   async fullScreen(events: FullScreenEvents): Promise<FullScreen | undefined> {
-    const { openFullScreen } = await import('./full-screen.js');
+    const { openFullScreen } = await import('./full-screen.ts');
     // The user may be typing a passphrase.
     await this.#questions.catch(() => {});
     const screen = openFullScreen(this.#proc, events);

@@ -4,7 +4,7 @@
 import { closeSync } from 'node:fs';
 import { constants } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { isWindows } from '../../system/platform.js';
+import { isWindows } from '../../system/platform.ts';
 
 const stuck = 'rabbitctl-stuck';
 

@@ -1,19 +1,19 @@
-import { collectItems } from '../../async/items.js';
-import type { Node } from '../../cluster/cluster.js';
-import { toolNotice } from '../../cluster/tool-notice.js';
-import { askEachVhost, sharingReads } from '../../cluster/vhosts.js';
-import { closedVhostsGap, reportHidden, unlistedVhostsGap, visibleVhosts } from '../../cluster/visibility.js';
-import { CheckFailed, Defect, UsageError } from '../../errors.js';
-import { Opaque, type Term } from '../../format/erlang/term.js';
-import { type List, type ListFormat, readList } from '../../format/read-list.js';
-import type { Row, Rows } from '../../format/result.js';
-import { tableCell } from '../../format/table-cell.js';
-import { type Invocation, instanceWith } from '../connecting/invocation.js';
-import type { CommandInstance } from '../declaration/command.js';
-import type { NodeToolOptions } from '../declaration/context.js';
-import { combineFailures, fallbackReason, type NodeToolFailure } from '../fallback/node-tool.js';
-import { neverStarted, throwIfNodeDown } from '../fallback/node-tool-failover.js';
-import { answerOverHttpAlone } from './http-alone.js';
+import { collectItems } from '../../async/items.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { toolNotice } from '../../cluster/tool-notice.ts';
+import { askEachVhost, sharingReads } from '../../cluster/vhosts.ts';
+import { closedVhostsGap, reportHidden, unlistedVhostsGap, visibleVhosts } from '../../cluster/visibility.ts';
+import { CheckFailed, Defect, UsageError } from '../../errors.ts';
+import { Opaque, type Term } from '../../format/erlang/term.ts';
+import { type List, type ListFormat, readList } from '../../format/read-list.ts';
+import type { Row, Rows } from '../../format/result.ts';
+import { tableCell } from '../../format/table-cell.ts';
+import { type Invocation, instanceWith } from '../connecting/invocation.ts';
+import type { CommandInstance } from '../declaration/command.ts';
+import type { NodeToolOptions } from '../declaration/context.ts';
+import { combineFailures, fallbackReason, type NodeToolFailure } from '../fallback/node-tool.ts';
+import { neverStarted, throwIfNodeDown } from '../fallback/node-tool-failover.ts';
+import { answerOverHttpAlone } from './http-alone.ts';
 
 /**
  * --all-vhosts: runs a list command for each virtual host and joins the rows. If HTTP cannot answer for one of them,
@@ -108,7 +108,7 @@ async function withNamedPids(list: List, asTable: () => Promise<string>): Promis
     .flatMap((cell) => (Array.isArray(cell) ? cell : [cell]))
     .filter((term) => term instanceof Opaque);
   if (pids.length === 0) return list;
-  const { pidNamer } = await import('../../output/tool-output.js');
+  const { pidNamer } = await import('../../output/tool-output.ts');
   const nameOf = pidNamer(pids.map(tableCell), await asTable());
   const named = (term: Term): Term =>
     term instanceof Opaque ? (nameOf(term.text) ?? null) : Array.isArray(term) ? term.map(named) : term;

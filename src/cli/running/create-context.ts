@@ -1,19 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Node } from '../../cluster/cluster.js';
-import type { Settings } from '../../config/settings.js';
-import { wantsColour } from '../../format/colours.js';
-import type { PassThroughResult } from '../../format/result.js';
-import { visible } from '../../format/visible.js';
-import { connectOtherCluster, connectTrial } from '../connecting/connect.js';
-import type { Invocation } from '../connecting/invocation.js';
-import { retryingTool } from '../connecting/retry.js';
-import type { Context, NodeToolOptions } from '../declaration/context.js';
-import { onManyNodes } from '../declaration/many-nodes.js';
-import { explainMissingCommand, forwardToNodeTool } from '../fallback/node-tool.js';
-import { withColumns } from '../parsing/parse.js';
-import { screenOf } from '../process/terminal.js';
-import { watchingRefusal } from './existence.js';
-import { explainOldTool } from './unsupported-version.js';
+import type { Node } from '../../cluster/cluster.ts';
+import type { Settings } from '../../config/settings.ts';
+import { wantsColour } from '../../format/colours.ts';
+import type { PassThroughResult } from '../../format/result.ts';
+import { visible } from '../../format/visible.ts';
+import { connectOtherCluster, connectTrial } from '../connecting/connect.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import { retryingTool } from '../connecting/retry.ts';
+import type { Context, NodeToolOptions } from '../declaration/context.ts';
+import { onManyNodes } from '../declaration/many-nodes.ts';
+import { explainMissingCommand, forwardToNodeTool } from '../fallback/node-tool.ts';
+import { withColumns } from '../parsing/parse.ts';
+import { screenOf } from '../process/terminal.ts';
+import { watchingRefusal } from './existence.ts';
+import { explainOldTool } from './unsupported-version.ts';
 
 /** State that the contexts of one invocation share. */
 export interface SharedState {
@@ -104,7 +104,7 @@ export function createContext(
     hidesNotes: terminal.hidesNotes,
     confirm: async (question) =>
       input.flags.yes || terminal.confirm(namingCluster(question, settings, input.defaultVhost)),
-    acceptSideEffects: async (find) => (await import('./loss-gate.js')).acceptSideEffects(invocation, context, find),
+    acceptSideEffects: async (find) => (await import('./loss-gate.ts')).acceptSideEffects(invocation, context, find),
     ask: terminal.interactive ? (prompt, isSecret) => terminal.readLine(prompt, !isSecret) : undefined,
     firstLine: () => terminal.nextLine(),
     stdin: () => {

@@ -1,10 +1,10 @@
-import { redactArguments } from '../../ssh/redact.js';
-import type { Invocation } from '../connecting/invocation.js';
-import { allFlags } from '../declaration/command-syntax.js';
-import { operationActions } from '../flags/rolling.js';
-import { forOclif } from '../parsing/bridge.js';
-import { asArguments, asTyped, lineToRetype } from '../parsing/corrected-line.js';
-import { hasEffect } from '../parsing/idle-options.js';
+import { redactArguments } from '../../ssh/redact.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import { allFlags } from '../declaration/command-syntax.ts';
+import { operationActions } from '../flags/rolling.ts';
+import { forOclif } from '../parsing/bridge.ts';
+import { asArguments, asTyped, lineToRetype } from '../parsing/corrected-line.ts';
+import { hasEffect } from '../parsing/idle-options.ts';
 
 /** Returns the text for a --dry-run that does nothing. For an operation, it gives the command that asks the cluster. */
 export function dryRunNote(invocation: Invocation, argv: readonly string[]): string {

@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
-import { CheckFailed, DataError, NoSuchUser } from '../../errors.js';
-import { nothing, type PassThroughResult } from '../../format/result.js';
-import type { Invocation } from '../connecting/invocation.js';
-import type { ExistenceFlag } from '../flags/scripts.js';
+import { CheckFailed, DataError, NoSuchUser } from '../../errors.ts';
+import { nothing, type PassThroughResult } from '../../format/result.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import type { ExistenceFlag } from '../flags/scripts.ts';
 
 // --if-exists and --if-not-exists. The command runs as usual and its refusal is judged afterwards: a check beforehand
 // would race with other clients.
@@ -21,7 +21,7 @@ export async function acceptingRefusals(invocation: Invocation, run: () => Promi
     const isOverHttp = option.acceptsError(error) || (isRefusal(error) && option.accepts(error.message));
     if (!isOverHttp && !(error instanceof AcceptedRefusal)) throw error;
     if (isOverHttp) {
-      const { requireVisibility } = await import('../../cluster/visibility.js');
+      const { requireVisibility } = await import('../../cluster/visibility.ts');
       const { vhost } = input.flags;
       await requireVisibility(cluster.api, 'vhost' in command.flags && typeof vhost === 'string' ? vhost : undefined);
     }

@@ -1,8 +1,8 @@
-import type { Settings } from '../../config/settings.js';
-import { NotOverHttp, Unavailable } from '../../errors.js';
-import { type Invocation, instanceWith } from '../connecting/invocation.js';
-import type { CommandInstance } from '../declaration/command.js';
-import { neverStarted } from '../fallback/node-tool-failover.js';
+import type { Settings } from '../../config/settings.ts';
+import { NotOverHttp, Unavailable } from '../../errors.ts';
+import { type Invocation, instanceWith } from '../connecting/invocation.ts';
+import type { CommandInstance } from '../declaration/command.ts';
+import { neverStarted } from '../fallback/node-tool-failover.ts';
 
 /** Why HTTP did not answer, and the error of `combineFailures`. */
 interface FailedFallback {

@@ -1,4 +1,4 @@
-import { isServerError } from '../../cluster/fallback.js';
+import { isServerError } from '../../cluster/fallback.ts';
 import {
   CheckFailed,
   type CliError,
@@ -7,14 +7,14 @@ import {
   TimedOut,
   Unavailable,
   UsageError,
-} from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import type { Loss } from '../../queues/loss.js';
-import { andMore } from '../../text/first-few.js';
-import type { Invocation } from '../connecting/invocation.js';
-import type { CommandInstance } from '../declaration/command.js';
-import { usesPattern } from '../declaration/command-syntax.js';
-import { invokedTool } from '../process/program.js';
+} from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import type { Loss } from '../../queues/loss.ts';
+import { andMore } from '../../text/first-few.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import type { CommandInstance } from '../declaration/command.ts';
+import { usesPattern } from '../declaration/command-syntax.ts';
+import { invokedTool } from '../process/program.ts';
 
 type Context = CommandInstance['context'];
 

@@ -1,13 +1,13 @@
 import { stripVTControlCharacters } from 'node:util';
-import type { Node } from '../../cluster/cluster.js';
-import { queryTool } from '../../cluster/discovery.js';
-import { visibleVhosts } from '../../cluster/visibility.js';
-import { asUnknown, DataError } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { commandToType } from '../../text/advice.js';
-import { nearest } from '../../text/nearest.js';
-import type { Invocation } from '../connecting/invocation.js';
-import type { SharedState } from './create-context.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { queryTool } from '../../cluster/discovery.ts';
+import { visibleVhosts } from '../../cluster/visibility.ts';
+import { asUnknown, DataError } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { commandToType } from '../../text/advice.ts';
+import { nearest } from '../../text/nearest.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import type { SharedState } from './create-context.ts';
 
 /**
  * Reports if an empty list belongs to a virtual host that does not exist, which rabbitmqctl calls a success. Asks over

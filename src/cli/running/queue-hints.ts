@@ -1,11 +1,11 @@
-import { asUnknown, CheckFailed, type CliError, DataError, NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { visible } from '../../format/visible.js';
-import { vhostsOfQueues } from '../../queues/queue-places.js';
-import { commandHere, commandToType, lines, optionToAdd } from '../../text/advice.js';
-import { joinFirst } from '../../text/first-few.js';
-import type { Invocation } from '../connecting/invocation.js';
-import type { AllVhostsFlag } from '../flags/scripts.js';
+import { asUnknown, CheckFailed, type CliError, DataError, NotPermitted } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { visible } from '../../format/visible.ts';
+import { vhostsOfQueues } from '../../queues/queue-places.ts';
+import { commandHere, commandToType, lines, optionToAdd } from '../../text/advice.ts';
+import { joinFirst } from '../../text/first-few.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import type { AllVhostsFlag } from '../flags/scripts.ts';
 
 /** Says on stderr which virtual host has the queues that a command has not found. Resolves to the exit code. */
 export async function withQueueHints(

@@ -1,26 +1,26 @@
-import { mapBatches } from '../../async/items.js';
-import type { Node } from '../../cluster/cluster.js';
-import { isTemporary } from '../../cluster/retry.js';
-import { toolNotice } from '../../cluster/tool-notice.js';
-import { CliError, NotOverHttp, TimedOut, Unavailable } from '../../errors.js';
-import { outlet } from '../../format/outlet.js';
-import type { Result } from '../../format/result.js';
-import { visible } from '../../format/visible.js';
-import { abandonAfterSignal, onlyReads, watchdogDelay } from '../connecting/interruption.js';
-import type { Invocation } from '../connecting/invocation.js';
-import type { Banner, CommandInstance } from '../declaration/command.js';
-import { narrowsVhost, takesSecret, usesPattern } from '../declaration/command-syntax.js';
-import { onManyNodes, selectNodes } from '../declaration/many-nodes.js';
-import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from '../fallback/node-tool.js';
-import { throwIfNodeDown } from '../fallback/node-tool-failover.js';
-import { applyListOptions, type ListOptions, rejectListOptions } from '../flags/list.js';
-import type { AllVhostsFlag } from '../flags/scripts.js';
-import { isErrorAfterBanner } from '../printing/failure.js';
-import { invokedTool } from '../process/program.js';
-import { createContext, type SharedState } from './create-context.js';
-import { acceptingRefusals } from './existence.js';
-import { answerOverHttpAlone } from './http-alone.js';
-import { withOldVersionHint } from './unsupported-version.js';
+import { mapBatches } from '../../async/items.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { isTemporary } from '../../cluster/retry.ts';
+import { toolNotice } from '../../cluster/tool-notice.ts';
+import { CliError, NotOverHttp, TimedOut, Unavailable } from '../../errors.ts';
+import { outlet } from '../../format/outlet.ts';
+import type { Result } from '../../format/result.ts';
+import { visible } from '../../format/visible.ts';
+import { abandonAfterSignal, onlyReads, watchdogDelay } from '../connecting/interruption.ts';
+import type { Invocation } from '../connecting/invocation.ts';
+import type { Banner, CommandInstance } from '../declaration/command.ts';
+import { narrowsVhost, takesSecret, usesPattern } from '../declaration/command-syntax.ts';
+import { onManyNodes, selectNodes } from '../declaration/many-nodes.ts';
+import { addApiOnlyHint, combineFailures, fallbackReason, type NodeToolFailure } from '../fallback/node-tool.ts';
+import { throwIfNodeDown } from '../fallback/node-tool-failover.ts';
+import { applyListOptions, type ListOptions, rejectListOptions } from '../flags/list.ts';
+import type { AllVhostsFlag } from '../flags/scripts.ts';
+import { isErrorAfterBanner } from '../printing/failure.ts';
+import { invokedTool } from '../process/program.ts';
+import { createContext, type SharedState } from './create-context.ts';
+import { acceptingRefusals } from './existence.ts';
+import { answerOverHttpAlone } from './http-alone.ts';
+import { withOldVersionHint } from './unsupported-version.ts';
 
 /** The state of one invocation: when to print the banner, and whether HTTP or a node tool answers. */
 export class Run {
@@ -59,7 +59,7 @@ export class Run {
     const { command, input, proc } = this.#invocation;
     if (proc.stderr.isTTY !== true || !('vhost' in command.flags) || input.flags.quiet || input.flags.silent)
       return this.#work();
-    const { withQueueHints } = await import('./queue-hints.js');
+    const { withQueueHints } = await import('./queue-hints.ts');
     return withQueueHints(this.#work(), this.#invocation, () => ({
       isEmptyList: listsOneVhost(this.#invocation) && !this.#hasRows,
       byTool: this.#shared.toolAnswer !== undefined,
@@ -81,13 +81,13 @@ export class Run {
   async #attempt(): Promise<number> {
     const code = await (this.#invocation.command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
     if (code === 0 && !this.#hasRows && listsOneVhost(this.#invocation) && invokedTool() === undefined)
-      await (await import('./missing-vhost.js')).reportMissingVhost(this.#invocation, this.#shared.toolAnswer);
+      await (await import('./missing-vhost.ts')).reportMissingVhost(this.#invocation, this.#shared.toolAnswer);
     return code;
   }
 
   async #watchingLogin(): Promise<number> {
     const { input, cluster, settings, terminal } = this.#invocation;
-    const { watchLogin } = await import('../../cluster/lost-login.js');
+    const { watchLogin } = await import('../../cluster/lost-login.ts');
     const lostLogin = await watchLogin(cluster, settings, { username: input.args.username, vhost: input.flags.vhost });
     const code = await this.#onTarget();
     for (const line of code === 0 ? await lostLogin() : []) terminal.note(line);
@@ -124,7 +124,7 @@ export class Run {
   /** `run` follows even if HTTP has failed here, because it may have checks of its own before the fallback. */
   async #passLossGate(instance: CommandInstance): Promise<void> {
     if (!reportsLosses(instance)) return;
-    const { passLossGate } = await import('./loss-gate.js');
+    const { passLossGate } = await import('./loss-gate.ts');
     await passLossGate(this.#invocation, instance).catch((error: unknown) => {
       if (this.#fallbackReason(error) === undefined) throw error;
       return passLossGate(this.#invocation, instance, error);
@@ -138,7 +138,7 @@ export class Run {
     if (reportsLosses(this.#instance(undefined)) && !onManyNodes(command, input.flags))
       await this.#passLossGate(this.#instance(await target()));
     if (onManyNodes(command, input.flags) || command.tool === undefined || input.flags.output !== undefined) {
-      const { dryRunNote } = await import('./dry-run.js');
+      const { dryRunNote } = await import('./dry-run.ts');
       terminal.note(dryRunNote(this.#invocation, this.#instance(undefined).argv));
       return 0;
     }
@@ -224,7 +224,7 @@ export class Run {
       this.#rowsPrinted = true;
     });
     if (plan.isCsv)
-      return plan.print((await import('../printing/csv-controls.js')).escapeCsvControls(tracked, instance), {});
+      return plan.print((await import('../printing/csv-controls.ts')).escapeCsvControls(tracked, instance), {});
     if (!plan.needsOtp || !printsTerms) return plan.print(tracked, {});
     const { erlang } = await instance.version().catch(() => ({ erlang: '27' }));
     return plan.print(tracked, { otp: Number.parseInt(erlang, 10) });
@@ -304,7 +304,7 @@ export class Run {
       queue: permission && { vhost, name: first, permission },
       isRisky: command.risky,
     };
-    await (await import('../../cluster/lent-rights.js')).refuseLentRights(cluster, change, httpError);
+    await (await import('../../cluster/lent-rights.ts')).refuseLentRights(cluster, change, httpError);
   }
 
   /** Under a node tool's name, no further request may change who answers. */
@@ -323,7 +323,7 @@ const reportsLosses = (instance: CommandInstance): boolean => 'sideEffects' in i
 /** Calls the command's `run`: once, or for each virtual host. */
 async function resultOf(instance: CommandInstance, invocation: Invocation): Promise<Result> {
   const { command, input, cluster } = invocation;
-  if (listsAllVhosts(invocation)) return (await import('./all-vhosts.js')).listAllVhosts(instance, invocation);
+  if (listsAllVhosts(invocation)) return (await import('./all-vhosts.ts')).listAllVhosts(instance, invocation);
   const repeatsNode = command.repeatable && onManyNodes(command, input.flags);
   return repeatsNode && cluster.retry ? cluster.retry.step(() => instance.run(), isTemporary) : instance.run();
 }

@@ -1,9 +1,9 @@
 // rabbitctl does not refuse old brokers, because many commands work there. It looks up the version only after a failure
 // that an old version would explain.
 
-import type { NodeVersion } from '../../cluster/cluster.js';
-import { CliError, MissingNodeTool, NotFound, UnexplainedRefusal } from '../../errors.js';
-import { isSupported, oldestSupported, unsupportedText } from '../../versions/capabilities.js';
+import type { NodeVersion } from '../../cluster/cluster.ts';
+import { CliError, MissingNodeTool, NotFound, UnexplainedRefusal } from '../../errors.ts';
+import { isSupported, oldestSupported, unsupportedText } from '../../versions/capabilities.ts';
 
 interface Versioned {
   version(): Promise<NodeVersion>;

@@ -1,6 +1,6 @@
-import { redactArguments } from '../../ssh/redact.js';
-import { type AdviceOptions, commandToType } from '../../text/advice.js';
-import { type ConversionChoices, defaultOptions, type RunOptions } from './run-options.js';
+import { redactArguments } from '../../ssh/redact.ts';
+import { type AdviceOptions, commandToType } from '../../text/advice.ts';
+import { type ConversionChoices, defaultOptions, type RunOptions } from './run-options.ts';
 
 /** Returns the command line of an upgrade with these options, and with `changes` to its flags. `false` removes a flag. */
 export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): string {

@@ -1,8 +1,8 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, listGlobalParameters, putGlobalParameter } from '../../api/parameters.js';
-import { commandToType } from '../../text/advice.js';
-import { givenUpParameter } from './lock-record.js';
-import { checkStored, storedVersion } from './stored-version.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deleteGlobalParameter, listGlobalParameters, putGlobalParameter } from '../../api/parameters.ts';
+import { commandToType } from '../../text/advice.ts';
+import { givenUpParameter } from './lock-record.ts';
+import { checkStored, storedVersion } from './stored-version.ts';
 
 /** The nodes that `repair-node --gone` has given up, and that have not joined again. */
 export interface GivenUp {

@@ -1,13 +1,13 @@
 import { hostname } from 'node:os';
-import { asRecord } from '../../api/shapes.js';
-import { accountName } from '../../system/account.js';
-import { isWindows } from '../../system/platform.js';
-import { commandToType } from '../../text/advice.js';
-import { unpacked } from './packed-records.js';
-import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.js';
-import type { PartOf } from './run-options.js';
-import type { StateName } from './state-name.js';
-import { checkStored, type StoredShape } from './stored-version.js';
+import { asRecord } from '../../api/shapes.ts';
+import { accountName } from '../../system/account.ts';
+import { isWindows } from '../../system/platform.ts';
+import { commandToType } from '../../text/advice.ts';
+import { unpacked } from './packed-records.ts';
+import { changesMembers, commandOf, mayBeStopped, type RunKind, stopsNoNode } from './run-kind.ts';
+import type { PartOf } from './run-options.ts';
+import type { StateName } from './state-name.ts';
+import { checkStored, type StoredShape } from './stored-version.ts';
 
 /** The value of the global parameter `rabbitctl_lock`: the run, its owner and its progress. Holds no secrets. */
 export interface LockRecord {

@@ -1,7 +1,7 @@
-import type { BrokerService } from '../../machines/broker/broker-service.js';
-import type { PackageManager } from '../../machines/packages/package-manager.js';
-import type { Launcher } from '../../ssh/launcher.js';
-import type { Node } from '../cluster.js';
+import type { BrokerService } from '../../machines/broker/broker-service.ts';
+import type { PackageManager } from '../../machines/packages/package-manager.ts';
+import type { Launcher } from '../../ssh/launcher.ts';
+import type { Node } from '../cluster.ts';
 
 /** A cluster member, with the engine's interfaces to its machine. */
 export interface Member {

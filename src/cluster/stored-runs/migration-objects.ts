@@ -1,9 +1,9 @@
-import { type Fields, type ObjectKind, rewriteList } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import { commandToType } from '../../text/advice.js';
-import { utf8Chunks } from '../../text/text-input.js';
-import { migrationParameterPrefix } from './lock-record.js';
-import { unpacked } from './packed-records.js';
+import { type Fields, type ObjectKind, rewriteList } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { commandToType } from '../../text/advice.ts';
+import { utf8Chunks } from '../../text/text-input.ts';
+import { migrationParameterPrefix } from './lock-record.ts';
+import { unpacked } from './packed-records.ts';
 
 /** Every temporary queue, exchange, policy, shovel and upstream of a migration has a name that starts like this. */
 export const temporaryPrefix = 'rabbitctl-migrate.';

@@ -1,13 +1,13 @@
 // Some versions limit the size of a global parameter. There, a record that would not fit is stored compressed.
 
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { parseJson, printJson } from '../../api/json.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { UnreadableRecord } from './stored-version.js';
+import { parseJson, printJson } from '../../api/json.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { UnreadableRecord } from './stored-version.ts';
 
 /** The format `{ version, packed }`. `packed` is the JSON of the plain value, in Brotli and Base64. */
 export const packedVersion = 2;

@@ -1,7 +1,7 @@
-import type { CommandTemplates } from '../../machines/packages/command.js';
-import type { PackageSystemName } from '../../machines/packages/package-systems.js';
-import { isUpgrade, type RunKind } from './run-kind.js';
-import type { StateName } from './state-name.js';
+import type { CommandTemplates } from '../../machines/packages/command.ts';
+import type { PackageSystemName } from '../../machines/packages/package-systems.ts';
+import { isUpgrade, type RunKind } from './run-kind.ts';
+import type { StateName } from './state-name.ts';
 
 /** Blockers that the operator may override. Each has an `--allow-…` option and is written to the journal. */
 export const overrides = {

@@ -1,5 +1,5 @@
-import { asRecord } from '../../api/shapes.js';
-import { asUnknown, DataError } from '../../errors.js';
+import { asRecord } from '../../api/shapes.ts';
+import { asUnknown, DataError } from '../../errors.ts';
 
 /** The `version` of stored plans, locks and records. Raise it when an older rabbitctl would act wrongly on a new one. */
 export const storedVersion = 1;

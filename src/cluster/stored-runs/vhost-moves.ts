@@ -1,9 +1,9 @@
 // What `move-vhost` stores in both clusters. The source keeps its record, because its virtual host stays closed.
 
-import { commandInCluster } from '../../text/advice.js';
-import { vhostMovesParameter } from './lock-record.js';
-import { unpacked } from './packed-records.js';
-import { checkStored } from './stored-version.js';
+import { commandInCluster } from '../../text/advice.ts';
+import { vhostMovesParameter } from './lock-record.ts';
+import { unpacked } from './packed-records.ts';
+import { checkStored } from './stored-version.ts';
 
 export interface VhostMove {
   readonly vhost: string;

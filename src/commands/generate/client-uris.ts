@@ -1,11 +1,11 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
-import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { DataError } from '../../errors.js';
-import { type Result, value } from '../../format/result.js';
-import { clusterServices } from '../../generate/cluster-services.js';
-import { describeDownNodes, fileResult, formatEndpoint } from '../../generate/file-text.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
+import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { DataError } from '../../errors.ts';
+import { type Result, value } from '../../format/result.ts';
+import { clusterServices } from '../../generate/cluster-services.ts';
+import { describeDownNodes, fileResult, formatEndpoint } from '../../generate/file-text.ts';
 
 export default class GenerateClientUris extends BaseCommand<typeof GenerateClientUris> {
   static override readonly section = 'whole_cluster';

@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { composeFlags } from '../../cli/flags/generate.js';
-import { text } from '../../cli/flags/input.js';
-import type { Result } from '../../format/result.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { composeFlags } from '../../cli/flags/generate.ts';
+import { text } from '../../cli/flags/input.ts';
+import type { Result } from '../../format/result.ts';
 
 export default class GenerateCompose extends BaseCommand<typeof GenerateCompose> {
   static override readonly section = 'whole_cluster';
@@ -24,6 +24,6 @@ export default class GenerateCompose extends BaseCommand<typeof GenerateCompose>
   }
 
   async run(): Promise<Result> {
-    return (await import('../../generate/compose.js')).runCompose(this.context);
+    return (await import('../../generate/compose.ts')).runCompose(this.context);
   }
 }

@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
-import { balancerFlags } from '../../cli/flags/generate.js';
-import type { Result } from '../../format/result.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
+import { balancerFlags } from '../../cli/flags/generate.ts';
+import type { Result } from '../../format/result.ts';
 
 export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy> {
   static override readonly section = 'whole_cluster';
@@ -17,7 +17,7 @@ export default class GenerateHaproxy extends BaseCommand<typeof GenerateHaproxy>
   ];
 
   async run(): Promise<Result> {
-    const { runBalancer, haproxy } = await import('../../generate/balancers.js');
+    const { runBalancer, haproxy } = await import('../../generate/balancers.ts');
     return runBalancer(this.context, haproxy);
   }
 }

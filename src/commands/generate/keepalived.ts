@@ -1,9 +1,9 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { keepalivedFlags } from '../../cli/flags/generate.js';
-import type { Values } from '../../cli/flags/input.js';
-import { UsageError } from '../../errors.js';
-import type { Result } from '../../format/result.js';
-import { fileResult } from '../../generate/file-text.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { keepalivedFlags } from '../../cli/flags/generate.ts';
+import type { Values } from '../../cli/flags/input.ts';
+import { UsageError } from '../../errors.ts';
+import type { Result } from '../../format/result.ts';
+import { fileResult } from '../../generate/file-text.ts';
 
 export default class GenerateKeepalived extends BaseCommand<typeof GenerateKeepalived> {
   static override readonly section = 'whole_cluster';

@@ -1,8 +1,8 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { kubernetesFlags } from '../../cli/flags/generate.js';
-import { DataError } from '../../errors.js';
-import type { Result } from '../../format/result.js';
-import { fileResult } from '../../generate/file-text.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { kubernetesFlags } from '../../cli/flags/generate.ts';
+import { DataError } from '../../errors.ts';
+import type { Result } from '../../format/result.ts';
+import { fileResult } from '../../generate/file-text.ts';
 import {
   bootDefinitions,
   definitionsText,
@@ -12,9 +12,9 @@ import {
   startWithImport,
   warnOfEvenSize,
   yamlText,
-} from '../../generate/new-cluster.js';
-import { parseSize } from '../../text/quantities.js';
-import { firstVersionWith } from '../../versions/capabilities.js';
+} from '../../generate/new-cluster.ts';
+import { parseSize } from '../../text/quantities.ts';
+import { firstVersionWith } from '../../versions/capabilities.ts';
 
 export default class GenerateKubernetes extends BaseCommand<typeof GenerateKubernetes> {
   static override readonly section = 'whole_cluster';

@@ -1,12 +1,12 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
-import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { DataError } from '../../errors.js';
-import type { Result } from '../../format/result.js';
-import { type ClusterServices, clusterServices, type Service } from '../../generate/cluster-services.js';
-import { describeDownNodes, fileResult, formatEndpoint, headerComment } from '../../generate/file-text.js';
-import { commandToType } from '../../text/advice.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
+import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { DataError } from '../../errors.ts';
+import type { Result } from '../../format/result.ts';
+import { type ClusterServices, clusterServices, type Service } from '../../generate/cluster-services.ts';
+import { describeDownNodes, fileResult, formatEndpoint, headerComment } from '../../generate/file-text.ts';
+import { commandToType } from '../../text/advice.ts';
 
 const setting = (description: string, value: string) =>
   rabbitctlOnly(withDefault(option(`${description}; default ${value}`), value));
@@ -36,7 +36,7 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
   async run(): Promise<Result> {
     const { cluster, settings, flags } = this.context;
     if (!flags.alerts) return runPrometheus(this.context);
-    const { alertRules } = await import('../../generate/alert-rules.js');
+    const { alertRules } = await import('../../generate/alert-rules.ts');
     return fileResult(alertRules({ ...flags, cluster: cluster.name, health: settings.health }));
   }
 }

@@ -1,6 +1,6 @@
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
+import { type ClusterNode, listNodes } from '../../api/nodes.ts';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
 import {
   flag,
   oneOf,
@@ -9,13 +9,13 @@ import {
   parseWholeDuration,
   rabbitctlOnly,
   withDefault,
-} from '../../cli/flags/input.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { UsageError } from '../../errors.js';
-import type { Result } from '../../format/result.js';
-import { visible } from '../../format/visible.js';
-import { fileResult } from '../../generate/file-text.js';
-import { parseSize } from '../../text/quantities.js';
+} from '../../cli/flags/input.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { UsageError } from '../../errors.ts';
+import type { Result } from '../../format/result.ts';
+import { visible } from '../../format/visible.ts';
+import { fileResult } from '../../generate/file-text.ts';
+import { parseSize } from '../../text/quantities.ts';
 
 const numberOption = <T extends number | undefined>(description: string, defaultValue: T) =>
   rabbitctlOnly(withDefault(parsedOption(description, parsePositiveInteger), defaultValue));

@@ -1,11 +1,11 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
-import { option, rabbitctlOnly } from '../../cli/flags/input.js';
-import { overrideFlags, runFlags, timeoutFlag } from '../../cli/flags/operations.js';
-import type { Result } from '../../format/result.js';
-import { migrationCommand } from '../../operations/migrate-queues/entry.js';
-import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.js';
-import { checkTimeouts } from '../../runs/options/operation-flags.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
+import { option, rabbitctlOnly } from '../../cli/flags/input.ts';
+import { overrideFlags, runFlags, timeoutFlag } from '../../cli/flags/operations.ts';
+import type { Result } from '../../format/result.ts';
+import { migrationCommand } from '../../operations/migrate-queues/entry.ts';
+import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.ts';
+import { checkTimeouts } from '../../runs/options/operation-flags.ts';
 
 export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueuesAbort> {
   static override readonly section = 'whole_cluster';

@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { optional, text } from '../../cli/flags/input.js';
-import type { Result } from '../../format/result.js';
-import { migrationCommand } from '../../operations/migrate-queues/entry.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { optional, text } from '../../cli/flags/input.ts';
+import type { Result } from '../../format/result.ts';
+import { migrationCommand } from '../../operations/migrate-queues/entry.ts';
 
 export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueuesHistory> {
   static override readonly section = 'whole_cluster';

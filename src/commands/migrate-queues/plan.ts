@@ -1,8 +1,8 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
-import { flag, rabbitctlOnly } from '../../cli/flags/input.js';
-import { checkSelection, selectionFlags } from '../../cli/flags/queues.js';
-import type { Result } from '../../format/result.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
+import { flag, rabbitctlOnly } from '../../cli/flags/input.ts';
+import { checkSelection, selectionFlags } from '../../cli/flags/queues.ts';
+import type { Result } from '../../format/result.ts';
 
 export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {
   static override readonly section = 'whole_cluster';
@@ -41,6 +41,6 @@ export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesP
 
   // Loads the implementation lazily.
   async run(): Promise<Result> {
-    return (await import('../../runs/migration/plan/report.js')).showMigrationPlan(this.context);
+    return (await import('../../runs/migration/plan/report.ts')).showMigrationPlan(this.context);
   }
 }

@@ -1,7 +1,7 @@
-import { BaseCommand, type Needs } from '../../cli/base-command.js';
-import { httpTo } from '../../cli/declaration/access.js';
-import type { Result } from '../../format/result.js';
-import { migrationCommand } from '../../operations/migrate-queues/entry.js';
+import { BaseCommand, type Needs } from '../../cli/base-command.ts';
+import { httpTo } from '../../cli/declaration/access.ts';
+import type { Result } from '../../format/result.ts';
+import { migrationCommand } from '../../operations/migrate-queues/entry.ts';
 
 export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueuesStatus> {
   static override readonly section = 'whole_cluster';

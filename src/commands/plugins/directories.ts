@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { checkOnlineOffline, readModeFlags } from '../../cli/flags/plugins.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { checkOnlineOffline, readModeFlags } from '../../cli/flags/plugins.ts';
 
 export default class PluginsDirectories extends NodeToolCommand<typeof PluginsDirectories> {
   static override readonly section = 'observability_and_health_checks';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { flag, words } from '../../cli/flags/input.js';
-import { changeModeFlags, checkOnlineOffline, checkPluginSelection } from '../../cli/flags/plugins.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { flag, words } from '../../cli/flags/input.ts';
+import { changeModeFlags, checkOnlineOffline, checkPluginSelection } from '../../cli/flags/plugins.ts';
 
 export default class PluginsEnable extends NodeToolCommand<typeof PluginsEnable> {
   static override readonly section = 'plugin_management';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { text, words } from '../../cli/flags/input.js';
-import { checkOnlineOffline, readModeFlags } from '../../cli/flags/plugins.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { text, words } from '../../cli/flags/input.ts';
+import { checkOnlineOffline, readModeFlags } from '../../cli/flags/plugins.ts';
 
 export default class PluginsIsEnabled extends NodeToolCommand<typeof PluginsIsEnabled> {
   static override readonly section = 'observability_and_health_checks';

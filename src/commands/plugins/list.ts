@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { flag, optional, text } from '../../cli/flags/input.js';
-import { DataError } from '../../errors.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { flag, optional, text } from '../../cli/flags/input.ts';
+import { DataError } from '../../errors.ts';
 
 export default class PluginsList extends NodeToolCommand<typeof PluginsList> {
   static override readonly section = 'plugin_management';

@@ -1,6 +1,6 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { words } from '../../cli/flags/input.js';
-import { changeModeFlags, checkOnlineOffline } from '../../cli/flags/plugins.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { words } from '../../cli/flags/input.ts';
+import { changeModeFlags, checkOnlineOffline } from '../../cli/flags/plugins.ts';
 
 export default class PluginsSet extends NodeToolCommand<typeof PluginsSet> {
   static override readonly section = 'plugin_management';

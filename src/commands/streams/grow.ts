@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { flag, option, text } from '../../cli/flags/input.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { flag, option, text } from '../../cli/flags/input.ts';
 
 export default class StreamsGrow extends NodeToolCommand<typeof StreamsGrow> {
   static override readonly section = 'cluster_management';

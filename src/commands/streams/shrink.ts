@@ -1,5 +1,5 @@
-import { NodeToolCommand } from '../../cli/base-command.js';
-import { flag, text } from '../../cli/flags/input.js';
+import { NodeToolCommand } from '../../cli/base-command.ts';
+import { flag, text } from '../../cli/flags/input.ts';
 
 export default class StreamsShrink extends NodeToolCommand<typeof StreamsShrink> {
   static override readonly section = 'cluster_management';

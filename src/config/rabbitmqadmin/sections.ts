@@ -1,5 +1,5 @@
-import { ConfigError } from '../../errors.js';
-import { isTable, lineFinder, parseToml, syntaxError, type Table } from '../toml.js';
+import { ConfigError } from '../../errors.ts';
+import { isTable, lineFinder, parseToml, syntaxError, type Table } from '../toml.ts';
 
 export type Generation = 'v1' | 'v2';
 

@@ -1,19 +1,19 @@
 import { text } from 'node:stream/consumers';
-import { exportDefinitions, type Fields } from '../../api/definitions.js';
-import { parseJson, printJson } from '../../api/json.js';
-import type { Policy } from '../../api/policies.js';
-import { asRecord } from '../../api/shapes.js';
-import { defaultQueueTypeOf } from '../../api/vhosts.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { DataError } from '../../errors.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { candidatesFor, withDefaults } from '../../queues/quorum/policies.js';
-import { droppableFeatures } from '../../queues/quorum/settings.js';
-import { findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
-import { changePolicies, listOf, policiesOf } from '../document.js';
-import { withoutMirroring } from '../mirroring-policies.js';
-import { convertExport } from '../quorum-export.js';
-import { parseBootFile, readBootFiles } from './read-files.js';
+import { exportDefinitions, type Fields } from '../../api/definitions.ts';
+import { parseJson, printJson } from '../../api/json.ts';
+import type { Policy } from '../../api/policies.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { defaultQueueTypeOf } from '../../api/vhosts.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { DataError } from '../../errors.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { candidatesFor, withDefaults } from '../../queues/quorum/policies.ts';
+import { droppableFeatures } from '../../queues/quorum/settings.ts';
+import { findRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
+import { changePolicies, listOf, policiesOf } from '../document.ts';
+import { withoutMirroring } from '../mirroring-policies.ts';
+import { convertExport } from '../quorum-export.ts';
+import { parseBootFile, readBootFiles } from './read-files.ts';
 
 export interface Correction {
   /** The version that must boot with the file. Default: the running one. */

@@ -1,10 +1,10 @@
-import type { Fields } from '../../api/definitions.js';
-import { parseJson } from '../../api/json.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Node } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsRabbitmq } from '../../ssh/sudo.js';
+import type { Fields } from '../../api/definitions.ts';
+import { parseJson } from '../../api/json.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsRabbitmq } from '../../ssh/sudo.ts';
 
 /** A file that a node imports at each start. Its text holds secrets. */
 export interface BootFile {

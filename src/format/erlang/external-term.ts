@@ -1,4 +1,4 @@
-import { Atom, Dictionary, Float, ImproperList, isProperties, type Term, Tuple } from './term.js';
+import { Atom, Dictionary, Float, ImproperList, isProperties, type Term, Tuple } from './term.ts';
 
 /**
  * Encodes a term like Erlang's `term_to_binary` (external term format, version 131). Throws TypeError for unsupported

@@ -1,6 +1,6 @@
-import { isPrintable, printAtom, printBinary, printFloat, printQuoted } from './print-leaves.js';
-import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, propertyList, type Term, Tuple } from './term.js';
-import { compareTerms } from './term-order.js';
+import { isPrintable, printAtom, printBinary, printFloat, printQuoted } from './print-leaves.ts';
+import { AmqpTable, Atom, Dictionary, Float, ImproperList, Opaque, propertyList, type Term, Tuple } from './term.ts';
+import { compareTerms } from './term-order.ts';
 
 /** A term made ready for layout: its leaves are text, its length on one line is known. */
 export interface LayoutNode {
@@ -46,10 +46,13 @@ const largestSortedMap = 32;
 const frameLengths = { text: 0, bytes: 0, list: 2, tuple: 2, taggedTuple: 2, map: 3, pair: 3 };
 
 class MapPair {
-  constructor(
-    readonly key: Term,
-    readonly value: Term,
-  ) {}
+  readonly key: Term;
+  readonly value: Term;
+
+  constructor(key: Term, value: Term) {
+    this.key = key;
+    this.value = value;
+  }
 }
 
 interface DraftNode {

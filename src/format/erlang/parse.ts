@@ -1,5 +1,5 @@
-import { Scanner } from './scanner.js';
-import { Atom, codePoints, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from './term.js';
+import { Scanner } from './scanner.ts';
+import { Atom, codePoints, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from './term.ts';
 
 /**
  * Parses one term as Erlang prints it. Also accepts extra whitespace, a final dot and integers with a base.

@@ -1,5 +1,5 @@
-import { buildLayoutTree, type LayoutNode } from './layout-tree.js';
-import { plainArguments, type Term, typedArguments } from './term.js';
+import { buildLayoutTree, type LayoutNode } from './layout-tree.ts';
+import { plainArguments, type Term, typedArguments } from './term.ts';
 
 export interface ErlangTextOptions {
   /** The OTP release to emulate: 27 quotes `'maybe'`, 25 sorts the keys of small maps. */

@@ -1,4 +1,4 @@
-import { DataError } from '../../errors.js';
+import { DataError } from '../../errors.ts';
 
 const space = /\s*/y;
 const simpleEscapes: Readonly<Record<string, string>> = {
@@ -18,7 +18,11 @@ const escapeSequence = /\\(?:x\{([0-9a-fA-F]{1,6})\}|x([0-9a-fA-F]{2})|([0-7]{1,
 export class Scanner {
   #position = 0;
 
-  constructor(readonly text: string) {}
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
 
   skipSpace(): void {
     space.lastIndex = this.#position;

@@ -9,7 +9,7 @@ import {
   propertyList,
   type Term,
   Tuple,
-} from './term.js';
+} from './term.ts';
 
 /** Compares terms in Erlang's map key order: by kind, then by value, with all integers before all floats. */
 export function compareTerms(left: Term, right: Term): number {

@@ -36,22 +36,35 @@ export interface Properties {
 }
 
 export class Atom {
-  constructor(readonly name: string) {}
+  readonly name: string;
+
+  constructor(name: string) {
+    this.name = name;
+  }
 }
 
 export class Float {
-  constructor(readonly value: number) {}
+  readonly value: number;
+
+  constructor(value: number) {
+    this.value = value;
+  }
 }
 
 export class Tuple {
   readonly items: readonly Term[];
+
   constructor(...items: readonly Term[]) {
     this.items = items;
   }
 }
 
 export class Dictionary {
-  constructor(readonly entries: readonly (readonly [Term, Term])[]) {}
+  readonly entries: readonly (readonly [Term, Term])[];
+
+  constructor(entries: readonly (readonly [Term, Term])[]) {
+    this.entries = entries;
+  }
 }
 
 /**
@@ -60,6 +73,7 @@ export class Dictionary {
  */
 export class AmqpTable {
   readonly fields: Properties;
+
   constructor(fields: Properties) {
     this.fields = termsOf(fields);
   }
@@ -67,15 +81,22 @@ export class AmqpTable {
 
 /** `[a|b]`: occurs in Erlang's own terms, never in RabbitMQ's data. */
 export class ImproperList {
-  constructor(
-    readonly items: readonly Term[],
-    readonly tail: Term,
-  ) {}
+  readonly items: readonly Term[];
+  readonly tail: Term;
+
+  constructor(items: readonly Term[], tail: Term) {
+    this.items = items;
+    this.tail = tail;
+  }
 }
 
 /** A pid, port, reference, fun or bit string: printed as it was read. */
 export class Opaque {
-  constructor(readonly text: string) {}
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
 }
 
 /** True for a plain object, the one kind of Term that has no class of its own. */

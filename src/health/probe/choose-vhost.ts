@@ -1,13 +1,13 @@
 // Finds the virtual host in which the login may send the messages of a probe.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { isFound } from '../../api/refusals.js';
-import { getCurrentUser, getUser } from '../../api/users.js';
-import { listVhosts } from '../../api/vhosts.js';
-import { hiddenVhosts } from '../../checks/facts/missing-data.js';
-import { preparedVhost } from '../../cluster/probe-names.js';
-import { NotPermitted } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { isFound } from '../../api/refusals.ts';
+import { getCurrentUser, getUser } from '../../api/users.ts';
+import { listVhosts } from '../../api/vhosts.ts';
+import { hiddenVhosts } from '../../checks/facts/missing-data.ts';
+import { preparedVhost } from '../../cluster/probe-names.ts';
+import { NotPermitted } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
 
 interface Choice {
   readonly vhost: string;

@@ -1,14 +1,14 @@
 // Deletes the queues and virtual hosts of this probe, and of those that were killed.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { deleteQueue, listQueues } from '../../api/queues.js';
-import { deleteVhost, listVhosts } from '../../api/vhosts.js';
-import { systemClock } from '../../async/clock.js';
-import type { HealthFinding } from '../../checks/finding.js';
-import { deadlineOf, isProbeVhost, preparedVhost, probeIdOf } from '../../cluster/probe-names.js';
-import { asUnknown, type CliError, NotFound, NotPermitted } from '../../errors.js';
-import { leftBehind } from './findings.js';
-import { unlessAborted } from './round-trip.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deleteQueue, listQueues } from '../../api/queues.ts';
+import { deleteVhost, listVhosts } from '../../api/vhosts.ts';
+import { systemClock } from '../../async/clock.ts';
+import type { HealthFinding } from '../../checks/finding.ts';
+import { deadlineOf, isProbeVhost, preparedVhost, probeIdOf } from '../../cluster/probe-names.ts';
+import { asUnknown, type CliError, NotFound, NotPermitted } from '../../errors.ts';
+import { leftBehind } from './findings.ts';
+import { unlessAborted } from './round-trip.ts';
 
 /** Deletes what the probe `id` has in this virtual host, and the virtual host if it is the probe's. Tries until the signal. */
 export async function removeProbe(api: ManagementApi, vhost: string, id: string, signal: AbortSignal): Promise<void> {

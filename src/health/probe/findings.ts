@@ -1,10 +1,10 @@
 // What the report of `health` says about the probe.
 
-import { ApiUnavailable } from '../../api/errors.js';
-import type { HealthFinding } from '../../checks/finding.js';
-import { type CliError, NotPermitted } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { Blocked, type Step, type Trip } from './round-trip.js';
+import { ApiUnavailable } from '../../api/errors.ts';
+import type { HealthFinding } from '../../checks/finding.ts';
+import { type CliError, NotPermitted } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { Blocked, type Step, type Trip } from './round-trip.ts';
 
 const failed: Readonly<Record<Step, string>> = {
   connect: 'could not connect over AMQP',

@@ -1,23 +1,23 @@
 // `health --probe`. It works in a virtual host of its own, which no policy, federation or limit of an application reaches.
 
-import { parseAmqpUrl } from '../../amqp/open.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listNodes } from '../../api/nodes.js';
-import { listQueues } from '../../api/queues.js';
-import { putVhost } from '../../api/vhosts.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.js';
-import { type HealthFinding, type NotChecked, worstOf } from '../../checks/finding.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { addressOfCluster } from '../../cluster/load-balancer.js';
-import { newProbeId, probeIdOf } from '../../cluster/probe-names.js';
-import type { Settings } from '../../config/settings.js';
-import { asUnknown, type CliError, Interrupted, TimedOut } from '../../errors.js';
-import { lines } from '../../text/advice.js';
-import { hideInReport } from '../../text/hide-secrets.js';
-import { chooseVhost } from './choose-vhost.js';
-import { clearKilledProbes, removeProbe } from './clean-up.js';
-import { leftBehind, notStarted, tripFindings } from './findings.js';
-import { type Entrance, type Probe, type Trip, tripsThrough, unlessAborted } from './round-trip.js';
+import { parseAmqpUrl } from '../../amqp/open.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { listQueues } from '../../api/queues.ts';
+import { putVhost } from '../../api/vhosts.ts';
+import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.ts';
+import { type HealthFinding, type NotChecked, worstOf } from '../../checks/finding.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { addressOfCluster } from '../../cluster/load-balancer.ts';
+import { newProbeId, probeIdOf } from '../../cluster/probe-names.ts';
+import type { Settings } from '../../config/settings.ts';
+import { asUnknown, type CliError, Interrupted, TimedOut } from '../../errors.ts';
+import { lines } from '../../text/advice.ts';
+import { hideInReport } from '../../text/hide-secrets.ts';
+import { chooseVhost } from './choose-vhost.ts';
+import { clearKilledProbes, removeProbe } from './clean-up.ts';
+import { leftBehind, notStarted, tripFindings } from './findings.ts';
+import { type Entrance, type Probe, type Trip, tripsThrough, unlessAborted } from './round-trip.ts';
 
 interface ProbeContext {
   readonly cluster: Cluster;

@@ -1,7 +1,7 @@
 // The times of the probe, as text and as JSON.
 
-import { visible } from '../../format/visible.js';
-import type { Trip } from './round-trip.js';
+import { visible } from '../../format/visible.ts';
+import type { Trip } from './round-trip.ts';
 
 /** One line for each node. */
 export function probeLines(trips: readonly Trip[] = []): readonly string[] {

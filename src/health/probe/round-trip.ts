@@ -1,12 +1,12 @@
 // Sends one message through one node, for each type of queue.
 
 import { randomUUID } from 'node:crypto';
-import { type AmqpOptions, openAmqp } from '../../amqp/open.js';
-import type { AmqpSession } from '../../amqp/session.js';
-import { stopwatch } from '../../async/clock.js';
-import { onAbort } from '../../async/on-abort.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { asUnknown, CheckFailed, type CliError, TimedOut } from '../../errors.js';
+import { type AmqpOptions, openAmqp } from '../../amqp/open.ts';
+import type { AmqpSession } from '../../amqp/session.ts';
+import { stopwatch } from '../../async/clock.ts';
+import { onAbort } from '../../async/on-abort.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { asUnknown, CheckFailed, type CliError, TimedOut } from '../../errors.ts';
 
 export type Step = 'connect' | 'declare' | 'publish' | 'consume';
 

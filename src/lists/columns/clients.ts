@@ -1,5 +1,5 @@
-import { asRecord } from '../../api/shapes.js';
-import { Atom, Tuple } from '../../format/erlang/term.js';
+import { asRecord } from '../../api/shapes.ts';
+import { Atom, Tuple } from '../../format/erlang/term.ts';
 import {
   address,
   amqpTable,
@@ -13,8 +13,8 @@ import {
   onlyOnNode,
   onlyOnNodeColumns,
   scalarTerm,
-} from './http-column.js';
-import { byteRateColumn, messageRateColumn } from './rates.js';
+} from './http-column.ts';
+import { byteRateColumn, messageRateColumn } from './rates.ts';
 
 /** Omits AMQP 1.0, whose tuple depends on the version. */
 const protocols: ReadonlyMap<unknown, readonly number[]> = new Map([

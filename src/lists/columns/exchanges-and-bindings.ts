@@ -1,5 +1,5 @@
-import { Atom } from '../../format/erlang/term.js';
-import { amqpTable, atom, type Fields, field, type HttpColumns, name } from './http-column.js';
+import { Atom } from '../../format/erlang/term.ts';
+import { amqpTable, atom, type Fields, field, type HttpColumns, name } from './http-column.ts';
 
 /** rabbitmqctl's info keys of exchanges. */
 export const exchangeColumns: HttpColumns<Fields> = {

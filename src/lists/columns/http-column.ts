@@ -1,5 +1,5 @@
-import { AmqpTable, Atom, isProperties, type Properties, type Term } from '../../format/erlang/term.js';
-import type { Feature } from '../../versions/capabilities.js';
+import { AmqpTable, Atom, isProperties, type Properties, type Term } from '../../format/erlang/term.ts';
+import type { Feature } from '../../versions/capabilities.ts';
 
 /** A rabbitmqctl list column, computed from an HTTP item. */
 export interface HttpColumn<Item> {

@@ -1,15 +1,15 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { hasStatisticsDisabled } from '../../api/overview.js';
-import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../api/queues.js';
-import { prefetchOrEmpty } from '../../api/refusals.js';
-import { type Items, prefetchFirstBatch } from '../../async/items.js';
-import { invokedTool } from '../../cli/process/program.js';
-import { NotOverHttp } from '../../errors.js';
-import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.js';
-import { withDownQueues } from '../../queues/down-queues.js';
-import { type Feature, hasFeature } from '../../versions/capabilities.js';
-import { isExactOverHttp, scalarTerm } from './http-column.js';
-import { messageRateColumn } from './rates.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { hasStatisticsDisabled } from '../../api/overview.ts';
+import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../api/queues.ts';
+import { prefetchOrEmpty } from '../../api/refusals.ts';
+import { type Items, prefetchFirstBatch } from '../../async/items.ts';
+import { invokedTool } from '../../cli/process/program.ts';
+import { NotOverHttp } from '../../errors.ts';
+import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.ts';
+import { withDownQueues } from '../../queues/down-queues.ts';
+import { type Feature, hasFeature } from '../../versions/capabilities.ts';
+import { isExactOverHttp, scalarTerm } from './http-column.ts';
+import { messageRateColumn } from './rates.ts';
 
 export interface QueueColumn {
   /** The HTTP source fields; undefined if only the node tool has the column. */

@@ -1,9 +1,9 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { getStatisticsMode } from '../../api/overview.js';
-import { messageRate, rateColumns, rateOf } from '../../api/shapes.js';
-import { CheckFailed } from '../../errors.js';
-import { Atom, type Term } from '../../format/erlang/term.js';
-import type { Fields, HttpColumn } from './http-column.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getStatisticsMode } from '../../api/overview.ts';
+import { messageRate, rateColumns, rateOf } from '../../api/shapes.ts';
+import { CheckFailed } from '../../errors.ts';
+import { Atom, type Term } from '../../format/erlang/term.ts';
+import type { Fields, HttpColumn } from './http-column.ts';
 
 export const amountTerm = (amount: number | undefined): Term => amount ?? new Atom('');
 

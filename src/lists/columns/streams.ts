@@ -1,5 +1,5 @@
-import { asRecord } from '../../api/shapes.js';
-import { Dictionary } from '../../format/erlang/term.js';
+import { asRecord } from '../../api/shapes.ts';
+import { Dictionary } from '../../format/erlang/term.ts';
 import {
   address,
   amqpTable,
@@ -11,7 +11,7 @@ import {
   type HttpColumns,
   onlyOnNode,
   onlyOnNodeColumns,
-} from './http-column.js';
+} from './http-column.ts';
 
 /** rabbitmqctl's info keys of stream connections. */
 export const streamConnectionColumns: HttpColumns<Fields> = {

@@ -1,4 +1,4 @@
-import { commandToType } from '../../text/advice.js';
+import { commandToType } from '../../text/advice.ts';
 
 /** How long the last boot of a service took, and how long systemd allows, in seconds. */
 export interface BootTime {

@@ -1,7 +1,7 @@
-import type { ExecOptions, Host, Output } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { quoteWord } from '../../text/quote.js';
+import type { ExecOptions, Host, Output } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { quoteWord } from '../../text/quote.ts';
 
 /** Root's start records of brokers that are not services. Only root can read them: an environment may hold secrets. */
 export const recordDirectory = '/var/lib/rabbitctl/brokers';

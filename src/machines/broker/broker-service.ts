@@ -1,9 +1,9 @@
-import { Unavailable } from '../../errors.js';
-import type { Host } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { type BootTime, parseBootTime } from './boot-time.js';
-import { probeScript } from './broker-scripts.js';
+import { Unavailable } from '../../errors.ts';
+import type { Host } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { type BootTime, parseBootTime } from './boot-time.ts';
+import { probeScript } from './broker-scripts.ts';
 
 /** The state of a broker, running or not, as its machine reports it. */
 export interface BrokerProbe {

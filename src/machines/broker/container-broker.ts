@@ -1,9 +1,9 @@
-import { Unavailable } from '../../errors.js';
-import { type Container, containerText } from '../../ssh/container.js';
-import { directLauncher, type JobState, type Launcher } from '../../ssh/launcher.js';
-import { withoutCompose } from '../containers/container-state.js';
-import { engineOf } from '../containers/docker.js';
-import type { BrokerProbe, BrokerService } from './broker-service.js';
+import { Unavailable } from '../../errors.ts';
+import { type Container, containerText } from '../../ssh/container.ts';
+import { directLauncher, type JobState, type Launcher } from '../../ssh/launcher.ts';
+import { withoutCompose } from '../containers/container-state.ts';
+import { engineOf } from '../containers/docker.ts';
+import type { BrokerProbe, BrokerService } from './broker-service.ts';
 
 /** The fields of `docker inspect` that runs read. `Config.Env` holds secrets. */
 export interface ContainerFacts {

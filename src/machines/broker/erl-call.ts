@@ -1,6 +1,6 @@
 import { inflateSync } from 'node:zlib';
-import type { ExecOptions, Host, Output } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
+import type { ExecOptions, Host, Output } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
 
 /**
  * Why erl_call has no answer. Only after `lost` may the node have evaluated the expression.

@@ -1,5 +1,5 @@
-import type { Host, Output } from '../../ssh/host.js';
-import { type CallOptions, erlCall, failureCode } from './erl-call.js';
+import type { Host, Output } from '../../ssh/host.ts';
+import { type CallOptions, erlCall, failureCode } from './erl-call.ts';
 
 /** Runs `rabbitmqctl eval`. */
 type ViaTool = (expression: string, options: CallOptions) => Promise<Output>;

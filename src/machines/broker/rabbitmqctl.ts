@@ -5,20 +5,20 @@ import {
   MissingProgram,
   NotPermitted,
   Unavailable,
-} from '../../errors.js';
-import type { PassThroughResult, Sink } from '../../format/result.js';
-import type { Host, Output } from '../../ssh/host.js';
-import { commandName } from '../../ssh/redact.js';
-import { runPastSudo, type SudoOptions } from '../../ssh/sudo/run-past-sudo.js';
-import { noRootInContainer, requiresTty, ttyRequired } from '../../ssh/sudo.js';
-import { toCopy } from '../../text/advice.js';
+} from '../../errors.ts';
+import type { PassThroughResult, Sink } from '../../format/result.ts';
+import type { Host, Output } from '../../ssh/host.ts';
+import { commandName } from '../../ssh/redact.ts';
+import { runPastSudo, type SudoOptions } from '../../ssh/sudo/run-past-sudo.ts';
+import { noRootInContainer, requiresTty, ttyRequired } from '../../ssh/sudo.ts';
+import { toCopy } from '../../text/advice.ts';
 import {
   pluginChangeScript,
   startErrorPattern,
   startFailureCode,
   startFailurePrefix,
   toolScript,
-} from './tool-script.js';
+} from './tool-script.ts';
 
 export interface ToolOptions extends SudoOptions {
   /** false: run the tool as the user who logged in. Default true: as the user rabbitmq. */

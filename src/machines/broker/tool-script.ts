@@ -1,4 +1,4 @@
-import { script } from '../../ssh/script.js';
+import { script } from '../../ssh/script.ts';
 
 /** Runs a node tool. $1 is `sudo` or `plain`, $2 the tool, and the rest its arguments. Run it with `runPastSudo`. */
 export const toolScript = script('machines/broker/scripts/run-tool.sh');

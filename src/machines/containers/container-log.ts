@@ -1,8 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
-import { CliError, Interrupted, NotPermitted } from '../../errors.js';
-import type { Container } from '../../ssh/container.js';
-import type { ExecOptions } from '../../ssh/host.js';
-import { engineError, withoutCompose } from './container-state.js';
+import { CliError, Interrupted, NotPermitted } from '../../errors.ts';
+import type { Container } from '../../ssh/container.ts';
+import type { ExecOptions } from '../../ssh/host.ts';
+import { engineError, withoutCompose } from './container-state.ts';
 
 export interface LogWindow {
   readonly lines: number;

@@ -1,7 +1,7 @@
-import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../../errors.js';
-import { type Container, type ContainerState, containerText } from '../../ssh/container.js';
-import { engineOf } from './docker.js';
-import { lastWords } from './engine-output.js';
+import { CheckFailed, type CliError, NotPermitted, Unavailable } from '../../errors.ts';
+import { type Container, type ContainerState, containerText } from '../../ssh/container.ts';
+import { engineOf } from './docker.ts';
+import { lastWords } from './engine-output.ts';
 
 /** Throws NotPermitted, Unavailable (the engine does not answer), CheckFailed, and the errors of Host.run. */
 export async function readContainerState(container: Container): Promise<ContainerState> {

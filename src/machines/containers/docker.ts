@@ -1,5 +1,5 @@
-import type { Container, ContainerEngine, ContainerState } from '../../ssh/container.js';
-import { ending, lastWords } from './engine-output.js';
+import type { Container, ContainerEngine, ContainerState } from '../../ssh/container.ts';
+import { ending, lastWords } from './engine-output.ts';
 
 /** Docker, and the engines with its command line. */
 export const docker: ContainerEngine = {

@@ -1,4 +1,4 @@
-import { hideSecrets } from '../../text/hide-secrets.js';
+import { hideSecrets } from '../../text/hide-secrets.ts';
 
 /** An engine prints its reason last, after any notes. */
 export const lastWords = (output: string): string =>

@@ -1,7 +1,7 @@
-import type { Container, ContainerEngine } from '../../ssh/container.js';
-import type { Host } from '../../ssh/host.js';
-import { docker } from './docker.js';
-import { kubernetes } from './kubernetes.js';
+import type { Container, ContainerEngine } from '../../ssh/container.ts';
+import type { Host } from '../../ssh/host.ts';
+import { docker } from './docker.ts';
+import { kubernetes } from './kubernetes.ts';
 
 const engines: readonly ContainerEngine[] = [docker, kubernetes];
 

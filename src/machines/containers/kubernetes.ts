@@ -1,5 +1,5 @@
-import type { ContainerEngine, ContainerState } from '../../ssh/container.js';
-import { ending, lastWords } from './engine-output.js';
+import type { ContainerEngine, ContainerState } from '../../ssh/container.ts';
+import { ending, lastWords } from './engine-output.ts';
 
 export const kubernetes: ContainerEngine = {
   programs: /^(kubectl|oc)$/,

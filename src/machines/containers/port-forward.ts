@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type CliError, MissingProgram, NotPermitted, Unavailable } from '../../errors.js';
-import type { Container } from '../../ssh/container.js';
-import { script } from '../../ssh/script.js';
+import { type CliError, MissingProgram, NotPermitted, Unavailable } from '../../errors.ts';
+import type { Container } from '../../ssh/container.ts';
+import { script } from '../../ssh/script.ts';
 
 /** Opens connections to the ports of one pod through `kubectl port-forward`, with one process for each port. */
 export class PodPorts {

@@ -1,17 +1,17 @@
 import { once } from 'node:events';
 import type { Duplex, Writable } from 'node:stream';
-import { Unavailable } from '../../errors.js';
-import { CommandOutputFilter } from '../../ssh/command-output.js';
-import { type Container, containerText } from '../../ssh/container.js';
-import { follow } from '../../ssh/follow.js';
-import type { ExecOptions, Host, Output } from '../../ssh/host.js';
-import { type KillSignal, killArgv } from '../../ssh/kill.js';
-import { CommandLimits } from '../../ssh/limits.js';
-import { commandName } from '../../ssh/redact.js';
-import { commandToType } from '../../text/advice.js';
-import { missingRight } from './container-state.js';
-import { lastWords } from './engine-output.js';
-import { containerOf } from './engines.js';
+import { Unavailable } from '../../errors.ts';
+import { CommandOutputFilter } from '../../ssh/command-output.ts';
+import { type Container, containerText } from '../../ssh/container.ts';
+import { follow } from '../../ssh/follow.ts';
+import type { ExecOptions, Host, Output } from '../../ssh/host.ts';
+import { type KillSignal, killArgv } from '../../ssh/kill.ts';
+import { CommandLimits } from '../../ssh/limits.ts';
+import { commandName } from '../../ssh/redact.ts';
+import { commandToType } from '../../text/advice.ts';
+import { missingRight } from './container-state.ts';
+import { lastWords } from './engine-output.ts';
+import { containerOf } from './engines.ts';
 
 /** Returns a Host for a container on `host`. Every argv gets a prefix, such as `docker exec -i rabbitmq1`. */
 export function prefixedHost(host: Host, prefix: readonly string[], debug?: (line: string) => void): Host {

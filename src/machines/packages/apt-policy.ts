@@ -1,4 +1,4 @@
-import { comparePackageVersions, type Package } from './package-manager.js';
+import { comparePackageVersions, type Package } from './package-manager.ts';
 
 /** One version of a package in `apt-cache policy`. */
 export interface PolicyEntry extends Package {

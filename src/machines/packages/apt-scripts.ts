@@ -1,5 +1,5 @@
-import { script } from '../../ssh/script.js';
-import { preventStart } from './package-manager.js';
+import { script } from '../../ssh/script.ts';
+import { preventStart } from './package-manager.ts';
 
 /**
  * Retries a command for five minutes while another process holds a lock: apt waits only for dpkg's lock, apt-mark and

@@ -1,9 +1,9 @@
-import { CheckFailed, DataError, Unavailable } from '../../errors.js';
-import type { Host, Output } from '../../ssh/host.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { commandOnMachine } from '../../text/advice.js';
-import { brokerUnit } from '../broker/broker-service.js';
-import { type PolicyEntry, parsePolicy, permittedPackages, pinnedDowngrades } from './apt-policy.js';
+import { CheckFailed, DataError, Unavailable } from '../../errors.ts';
+import type { Host, Output } from '../../ssh/host.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { commandOnMachine } from '../../text/advice.ts';
+import { brokerUnit } from '../broker/broker-service.ts';
+import { type PolicyEntry, parsePolicy, permittedPackages, pinnedDowngrades } from './apt-policy.ts';
 import {
   holdScript,
   installedScript,
@@ -14,8 +14,8 @@ import {
   simulateScript,
   stageScript,
   unpackScript,
-} from './apt-scripts.js';
-import { erlangRuntime, withErlangText } from './erlang-packages.js';
+} from './apt-scripts.ts';
+import { erlangRuntime, withErlangText } from './erlang-packages.ts';
 import {
   findVersion,
   gonePackages,
@@ -25,7 +25,7 @@ import {
   type PackageManager,
   type PackageSystem,
   rabbitVersion,
-} from './package-manager.js';
+} from './package-manager.ts';
 
 export const apt: PackageSystem = {
   // A removed package may have left its configuration files.

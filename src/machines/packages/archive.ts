@@ -1,5 +1,5 @@
-import { CheckFailed } from '../../errors.js';
-import type { PackageManager } from './package-manager.js';
+import { CheckFailed } from '../../errors.ts';
+import type { PackageManager } from './package-manager.ts';
 
 /** Stands in for the package manager of a broker that runs from an unpacked archive. It only reports the version. */
 export function archivePackages(node: string, version: string): PackageManager {

@@ -1,7 +1,7 @@
-import { CheckFailed } from '../../errors.js';
-import type { Host, Output } from '../../ssh/host.js';
-import type { BrokerProbe, BrokerService } from '../broker/broker-service.js';
-import { type PackageManager, rabbitVersion } from './package-manager.js';
+import { CheckFailed } from '../../errors.ts';
+import type { Host, Output } from '../../ssh/host.ts';
+import type { BrokerProbe, BrokerService } from '../broker/broker-service.ts';
+import { type PackageManager, rabbitVersion } from './package-manager.ts';
 
 /**
  * Manages RabbitMQ through the operator's own commands. Other packages, install times and holds are unknown: a node is

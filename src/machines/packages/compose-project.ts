@@ -1,11 +1,11 @@
-import { CheckFailed } from '../../errors.js';
-import { type Container, containerText } from '../../ssh/container.js';
-import { script } from '../../ssh/script.js';
-import { isWindows } from '../../system/platform.js';
-import { commandInSh } from '../../text/advice.js';
-import type { ContainerFacts } from '../broker/container-broker.js';
-import { engineOf } from '../containers/docker.js';
-import { isProgramOf } from '../containers/engines.js';
+import { CheckFailed } from '../../errors.ts';
+import { type Container, containerText } from '../../ssh/container.ts';
+import { script } from '../../ssh/script.ts';
+import { isWindows } from '../../system/platform.ts';
+import { commandInSh } from '../../text/advice.ts';
+import type { ContainerFacts } from '../broker/container-broker.ts';
+import { engineOf } from '../containers/docker.ts';
+import { isProgramOf } from '../containers/engines.ts';
 
 /** The part of `docker compose config` that the checks read. `environment` holds secrets. */
 export interface ComposeConfig {

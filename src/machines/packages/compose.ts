@@ -1,10 +1,10 @@
-import { CheckFailed, DataError, Defect, Unavailable } from '../../errors.js';
-import type { Container } from '../../ssh/container.js';
-import { askEngine, type ContainerFacts, inspectContainer } from '../broker/container-broker.js';
-import { engineOf } from '../containers/docker.js';
-import { ComposeProject } from './compose-project.js';
-import { versionInTag, versionVariable } from './image-tag.js';
-import type { PackageManager } from './package-manager.js';
+import { CheckFailed, DataError, Defect, Unavailable } from '../../errors.ts';
+import type { Container } from '../../ssh/container.ts';
+import { askEngine, type ContainerFacts, inspectContainer } from '../broker/container-broker.ts';
+import { engineOf } from '../containers/docker.ts';
+import { ComposeProject } from './compose-project.ts';
+import { versionInTag, versionVariable } from './image-tag.ts';
+import type { PackageManager } from './package-manager.ts';
 
 /**
  * Installs a version by recreating a Compose container with another image. The only "package" is the value of the

@@ -1,4 +1,4 @@
-import { script } from '../../ssh/script.js';
+import { script } from '../../ssh/script.ts';
 
 const locksFunction = script('machines/packages/scripts/dnf-locks.sh');
 

@@ -1,8 +1,8 @@
-import { CheckFailed, DataError, Unavailable } from '../../errors.js';
-import type { Host, Output } from '../../ssh/host.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { commandOnMachine } from '../../text/advice.js';
-import { brokerUnit } from '../broker/broker-service.js';
+import { CheckFailed, DataError, Unavailable } from '../../errors.ts';
+import type { Host, Output } from '../../ssh/host.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { commandOnMachine } from '../../text/advice.ts';
+import { brokerUnit } from '../broker/broker-service.ts';
 import {
   erlangOffersScript,
   holdScript,
@@ -13,8 +13,8 @@ import {
   stageScript,
   unpackScript,
   versionsScript,
-} from './dnf-scripts.js';
-import { erlangRuntime, withErlangText } from './erlang-packages.js';
+} from './dnf-scripts.ts';
+import { erlangRuntime, withErlangText } from './erlang-packages.ts';
 import {
   findVersion,
   gonePackages,
@@ -24,7 +24,7 @@ import {
   type PackageManager,
   type PackageSystem,
   rabbitVersion,
-} from './package-manager.js';
+} from './package-manager.ts';
 
 export const dnf: PackageSystem = {
   detect: `rpm -q rabbitmq-server >/dev/null 2>&1 && { command -v dnf >/dev/null 2>&1 || ! echo 'an RPM, but dnf is missing'; }`,

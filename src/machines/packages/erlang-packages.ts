@@ -1,4 +1,4 @@
-import type { Package, PackageChange } from './package-manager.js';
+import type { Package, PackageChange } from './package-manager.ts';
 
 /** Debian's erlang-base, erlang-mnesia …, erlang of Fedora and of RabbitMQ's own repositories, esl-erlang. */
 export const isErlangPackage = (name: string): boolean => /^(esl-)?erlang\b/.test(name);

@@ -1,5 +1,5 @@
-import type { Host } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
+import type { Host } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
 
 export interface Package {
   readonly name: string;

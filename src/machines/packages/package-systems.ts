@@ -1,7 +1,7 @@
-import { CheckFailed } from '../../errors.js';
-import type { Host } from '../../ssh/host.js';
-import { apt } from './apt.js';
-import { dnf } from './dnf.js';
+import { CheckFailed } from '../../errors.ts';
+import type { Host } from '../../ssh/host.ts';
+import { apt } from './apt.ts';
+import { dnf } from './dnf.ts';
 
 /** The package managers by their name in `--packages`, in the order of detection. */
 export const packageSystems = { apt, dnf } as const;

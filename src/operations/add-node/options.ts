@@ -1,7 +1,7 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 
 export interface AddNodeFlags extends OperationFlags {
   readonly 'with-replicas'?: boolean;

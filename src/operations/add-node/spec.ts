@@ -1,12 +1,12 @@
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { installStates } from '../../runs/install/steps.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
-import { oneNode } from '../../runs/options/node-arguments.js';
-import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
-import { type AddNodeFlags, type AddNodePlan, addNodeOptionsOf } from './options.js';
-import { addNode } from './procedure.js';
-import { addNodeTexts } from './texts.js';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { installStates } from '../../runs/install/steps.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { joinOverrides, joinStates } from '../../runs/membership/join-steps.ts';
+import { oneNode } from '../../runs/options/node-arguments.ts';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.ts';
+import { type AddNodeFlags, type AddNodePlan, addNodeOptionsOf } from './options.ts';
+import { addNode } from './procedure.ts';
+import { addNodeTexts } from './texts.ts';
 
 export const addNodeSpec: NodeOperationSpec<AddNodePlan, AddNodeFlags> = {
   kind: 'add-node',

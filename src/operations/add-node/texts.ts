@@ -1,7 +1,7 @@
-import { joinStepsText, joinsFirst, missingReplicaHints } from '../../runs/progress/membership-text.js';
-import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
-import type { Plan } from '../../runs/records/plan.js';
-import type { AddNodePlan } from './options.js';
+import { joinStepsText, joinsFirst, missingReplicaHints } from '../../runs/progress/membership-text.ts';
+import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import type { AddNodePlan } from './options.ts';
 
 export const addNodeTexts: RunTexts<AddNodePlan> = {
   subject: nodeNames,

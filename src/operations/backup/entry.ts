@@ -1,9 +1,9 @@
-import type { Result } from '../../format/result.js';
-import { parseDirectoryArguments } from '../../runs/options/directory-arguments.js';
-import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.js';
-import type { BackupFlags } from './options.js';
-import { backupSpec } from './spec.js';
-import { planBackup, takeBackup } from './take-backup.js';
+import type { Result } from '../../format/result.ts';
+import { parseDirectoryArguments } from '../../runs/options/directory-arguments.ts';
+import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.ts';
+import type { BackupFlags } from './options.ts';
+import { backupSpec } from './spec.ts';
+import { planBackup, takeBackup } from './take-backup.ts';
 
 /** Runs a backup, or a subcommand of a cold backup. Throws UsageError for invalid arguments. */
 export function runBackup(

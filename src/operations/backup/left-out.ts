@@ -1,7 +1,7 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import { type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.js';
-import { findOmittedFiles } from '../../runs/backup-files/omitted-files.js';
-import { commandToType } from '../../text/advice.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.ts';
+import { findOmittedFiles } from '../../runs/backup-files/omitted-files.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /** The last lines of a backup: what it lacks, and how to restore it. Throws like `readArchive`. */
 export async function leftOutText(

@@ -1,15 +1,15 @@
 import { posix } from 'node:path';
-import { CheckFailed, DataError } from '../../errors.js';
-import { runAsKeeper, withBrokerPaths, wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
-import { dataFile } from '../../runs/backup-files/backup-directory.js';
-import { readDataPlaces } from '../../runs/backup-files/data-places.js';
-import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
-import { runCopy } from '../../runs/backup-files/run-copy.js';
-import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
-import { type Archive, assertStillDown, backup, downloadArchive, tarCommand } from '../../runs/rolling/backup-step.js';
-import { script } from '../../ssh/script.js';
-import { megabytes } from '../../text/quantities.js';
-import { quoteWord } from '../../text/quote.js';
+import { CheckFailed, DataError } from '../../errors.ts';
+import { runAsKeeper, withBrokerPaths, wrapAsKeeper } from '../../machines/broker/broker-scripts.ts';
+import { dataFile } from '../../runs/backup-files/backup-directory.ts';
+import { readDataPlaces } from '../../runs/backup-files/data-places.ts';
+import { dataHome } from '../../runs/backup-files/node-data-scripts.ts';
+import { runCopy } from '../../runs/backup-files/run-copy.ts';
+import type { NodeContext, Step } from '../../runs/engine/node-turn.ts';
+import { type Archive, assertStillDown, backup, downloadArchive, tarCommand } from '../../runs/rolling/backup-step.ts';
+import { script } from '../../ssh/script.ts';
+import { megabytes } from '../../text/quantities.ts';
+import { quoteWord } from '../../text/quote.ts';
 
 /**
  * Writes a stopped node's data to an uncompressed archive on its own disk, so that the node can start before the slow

@@ -1,6 +1,6 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import { readMigrations } from '../../runs/migration/plan/record.js';
-import { commandToType } from '../../text/advice.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { readMigrations } from '../../runs/migration/plan/record.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /** Says why a backup must wait for a migration, if it must. A migration can outlive its lock, so the lock does not tell. */
 export async function findLockOut(

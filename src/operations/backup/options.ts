@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
 
 export interface BackupFlags extends OperationFlags {
   readonly cold?: boolean;

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { joinNames, type Wording } from '../../checks/finding.js';
-import { type Check, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { customDataBase } from '../../checks/survey/survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, CliError, DataError, FileError, Interrupted } from '../../errors.js';
+import { joinNames, type Wording } from '../../checks/finding.ts';
+import { type Check, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import { customDataBase } from '../../checks/survey/survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, CliError, DataError, FileError, Interrupted } from '../../errors.ts';
 import {
   assertEmptyDirectory,
   type BackedUpNode,
@@ -19,26 +19,26 @@ import {
   readManifest,
   unfinishedManifest,
   writeManifest,
-} from '../../runs/backup-files/backup-directory.js';
-import { backUpConfiguration } from '../../runs/backup-files/configuration.js';
-import { askStoredReplicas, readDataPlaces } from '../../runs/backup-files/data-places.js';
-import { findCustomBase, findCustomDataLocation } from '../../runs/backup-files/node-data.js';
-import { type ArchivedData, verifyDataArchive } from '../../runs/backup-files/verify.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
-import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
-import { nodeContext, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.js';
-import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
-import { clearJobs, runFinalSteps } from '../../runs/steps/after-nodes.js';
-import { writeDefinitions } from '../../runs/steps/before-nodes.js';
-import { writingFile } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import { restartChecks } from '../rolling-restart/checks.js';
-import { leftOutText } from './left-out.js';
-import { copyData, download, dropLocalCopy, hasLocalCopy } from './local-copy.js';
-import { findLockOut } from './lock-out.js';
+} from '../../runs/backup-files/backup-directory.ts';
+import { backUpConfiguration } from '../../runs/backup-files/configuration.ts';
+import { askStoredReplicas, readDataPlaces } from '../../runs/backup-files/data-places.ts';
+import { findCustomBase, findCustomDataLocation } from '../../runs/backup-files/node-data.ts';
+import { type ArchivedData, verifyDataArchive } from '../../runs/backup-files/verify.ts';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
+import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.ts';
+import { nodeContext, type Turn, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import { halfWayFirst, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.ts';
+import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.ts';
+import { clearJobs, runFinalSteps } from '../../runs/steps/after-nodes.ts';
+import { writeDefinitions } from '../../runs/steps/before-nodes.ts';
+import { writingFile } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { restartChecks } from '../rolling-restart/checks.ts';
+import { leftOutText } from './left-out.ts';
+import { copyData, download, dropLocalCopy, hasLocalCopy } from './local-copy.ts';
+import { findLockOut } from './lock-out.ts';
 
 /** A cold backup: each node is stopped in its turn as for a restart, and its data is copied while it is down. */
 export const backup: Procedure = {

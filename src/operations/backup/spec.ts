@@ -1,10 +1,10 @@
-import { backupStates } from '../../cluster/stored-runs/state-name.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
-import { type BackupFlags, backupOptionsOf } from './options.js';
-import { backup } from './procedure.js';
-import { backupTexts } from './texts.js';
+import { backupStates } from '../../cluster/stored-runs/state-name.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { rollingSpec } from '../../runs/rolling/rolling-spec.ts';
+import { type BackupFlags, backupOptionsOf } from './options.ts';
+import { backup } from './procedure.ts';
+import { backupTexts } from './texts.ts';
 
 export const backupSpec: OperationSpec<Plan, BackupFlags> = {
   ...rollingSpec,

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { messageOf } from '../../checks/finding.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
+import { messageOf } from '../../checks/finding.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
 import {
   assertEmptyDirectory,
   definitionsFile,
@@ -10,17 +10,17 @@ import {
   makeBackupDirectory,
   removeFailedBackup,
   writeManifest,
-} from '../../runs/backup-files/backup-directory.js';
-import { backUpConfiguration, listFilesToBackUp } from '../../runs/backup-files/configuration.js';
-import type { RunConsole } from '../../runs/engine/engine.js';
-import { readClusterLock } from '../../runs/lock/read-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import { openMembers } from '../../runs/reach/open-members.js';
-import { folderVerdicts } from '../../runs/runner/this-system.js';
-import { writeDefinitions } from '../../runs/steps/before-nodes.js';
-import { megabytes } from '../../text/quantities.js';
-import { leftOutText } from './left-out.js';
-import { findLockOut } from './lock-out.js';
+} from '../../runs/backup-files/backup-directory.ts';
+import { backUpConfiguration, listFilesToBackUp } from '../../runs/backup-files/configuration.ts';
+import type { RunConsole } from '../../runs/engine/engine.ts';
+import { readClusterLock } from '../../runs/lock/read-lock.ts';
+import { lockedBy } from '../../runs/lock/run-lock.ts';
+import { openMembers } from '../../runs/reach/open-members.ts';
+import { folderVerdicts } from '../../runs/runner/this-system.ts';
+import { writeDefinitions } from '../../runs/steps/before-nodes.ts';
+import { megabytes } from '../../text/quantities.ts';
+import { leftOutText } from './left-out.ts';
+import { findLockOut } from './lock-out.ts';
 
 /**
  * Backs up definitions and configuration without prompting or changing any node. Resolves to 0. Throws Locked if a run

@@ -1,6 +1,6 @@
-import { counted } from '../../format/prose.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
-import { rollingTexts, turnText } from '../../runs/rolling/texts.js';
+import { counted } from '../../format/prose.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
+import { rollingTexts, turnText } from '../../runs/rolling/texts.ts';
 
 export const backupTexts: RunTexts = {
   ...rollingTexts,

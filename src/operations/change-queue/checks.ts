@@ -1,25 +1,25 @@
-import type { Queue } from '../../api/queues.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Override } from '../../cluster/stored-runs/run-options.js';
-import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.js';
-import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
-import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { clusterVerdicts } from '../../runs/migration/plan/cluster-checks.js';
-import { backlogLifetime } from '../../runs/migration/plan/expiring-backlog.js';
-import { autoDeleteVerdicts, retryWarnings } from '../../runs/migration/plan/migration-plan.js';
-import type { MigrationSurvey, VhostSurvey } from '../../runs/migration/plan/survey.js';
-import { returnsLate, typesOf } from '../../runs/migration/plan/targets.js';
-import { vhostVerdicts } from '../../runs/migration/plan/vhost-checks.js';
-import { hasRelaxedNodes, type PlannedQueue, type VhostPlan } from '../../runs/migration/plan/vhost-plan.js';
-import { exchangeShovelWarning } from '../../runs/migration/plan/window-checks.js';
-import { linkVerdicts } from '../../runs/migration/run-plan.js';
-import { amqp10Blockers } from '../../runs/steps/moved-messages.js';
-import { grouped } from '../../runs/vhosts/bindings.js';
-import { about, allowedBy } from '../../runs/vhosts/findings.js';
-import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
+import type { Queue } from '../../api/queues.ts';
+import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
+import { reasonToStay, typeOfQueue } from '../../queues/quorum/convert.ts';
+import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
+import { clusterVerdicts } from '../../runs/migration/plan/cluster-checks.ts';
+import { backlogLifetime } from '../../runs/migration/plan/expiring-backlog.ts';
+import { autoDeleteVerdicts, retryWarnings } from '../../runs/migration/plan/migration-plan.ts';
+import type { MigrationSurvey, VhostSurvey } from '../../runs/migration/plan/survey.ts';
+import { returnsLate, typesOf } from '../../runs/migration/plan/targets.ts';
+import { vhostVerdicts } from '../../runs/migration/plan/vhost-checks.ts';
+import { hasRelaxedNodes, type PlannedQueue, type VhostPlan } from '../../runs/migration/plan/vhost-plan.ts';
+import { exchangeShovelWarning } from '../../runs/migration/plan/window-checks.ts';
+import { linkVerdicts } from '../../runs/migration/run-plan.ts';
+import { amqp10Blockers } from '../../runs/steps/moved-messages.ts';
+import { grouped } from '../../runs/vhosts/bindings.ts';
+import { about, allowedBy } from '../../runs/vhosts/findings.ts';
+import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
 
 /** Runs the checks of a migration in place, and those of the new arguments. Throws API errors. */
 export async function changeVerdicts(

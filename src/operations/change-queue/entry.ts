@@ -1,11 +1,11 @@
-import type { Result } from '../../format/result.js';
-import { planOf } from '../../runs/migration/run-plan.js';
-import { parseNamedAction } from '../../runs/options/named-action.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.js';
-import { migrationWithoutLock } from '../migrate-queues/entry.js';
-import type { ChangeFlags } from './options.js';
-import { changeQueueSpec } from './spec.js';
+import type { Result } from '../../format/result.ts';
+import { planOf } from '../../runs/migration/run-plan.ts';
+import { parseNamedAction } from '../../runs/options/named-action.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.ts';
+import { migrationWithoutLock } from '../migrate-queues/entry.ts';
+import type { ChangeFlags } from './options.ts';
+import { changeQueueSpec } from './spec.ts';
 
 type Input = Omit<OperationInput, 'args'> & { readonly flags: ChangeFlags };
 

@@ -1,10 +1,10 @@
-import { printJson } from '../../api/json.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { intendedArgument } from '../../queues/rules/arguments.js';
-import type { MigrationRunPlan } from '../../runs/migration/options.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
+import { printJson } from '../../api/json.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { intendedArgument } from '../../queues/rules/arguments.ts';
+import type { MigrationRunPlan } from '../../runs/migration/options.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
 
 /** The command line of `change-queue`. */
 export interface Change {

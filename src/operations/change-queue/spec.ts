@@ -1,12 +1,12 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import { inPlaceStates } from '../../cluster/stored-runs/state-name.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { migrateQueues } from '../../runs/migration/procedure.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
-import { type ChangeFlags, type ChangePlan, changeOptionsOf } from './options.js';
-import { planChange } from './plan.js';
-import { changeTexts } from './texts.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import { inPlaceStates } from '../../cluster/stored-runs/state-name.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { migrateQueues } from '../../runs/migration/procedure.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
+import { type ChangeFlags, type ChangePlan, changeOptionsOf } from './options.ts';
+import { planChange } from './plan.ts';
+import { changeTexts } from './texts.ts';
 
 /** A change is a migration in place whose plan gives each queue another target. */
 export const changeQueueSpec: OperationSpec<ChangePlan, ChangeFlags> = {

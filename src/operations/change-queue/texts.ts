@@ -1,14 +1,14 @@
-import { printJson } from '../../api/json.js';
-import { duration } from '../../format/time-text.js';
-import type { EffectivePolicy } from '../../queues/quorum/convert.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { entranceOf } from '../../queues/rules/entrance.js';
-import { copyLines, lockOutText, messagesText } from '../../runs/migration/plan/report.js';
-import { firstLines } from '../../runs/migration/plan/shorten.js';
-import { haveSameArguments, typesOf, withoutType } from '../../runs/migration/plan/targets.js';
-import type { PlannedQueue, VhostPlan } from '../../runs/migration/plan/vhost-plan.js';
-import { migrationTexts } from '../../runs/migration/texts.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
+import { printJson } from '../../api/json.ts';
+import { duration } from '../../format/time-text.ts';
+import type { EffectivePolicy } from '../../queues/quorum/convert.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { entranceOf } from '../../queues/rules/entrance.ts';
+import { copyLines, lockOutText, messagesText } from '../../runs/migration/plan/report.ts';
+import { firstLines } from '../../runs/migration/plan/shorten.ts';
+import { haveSameArguments, typesOf, withoutType } from '../../runs/migration/plan/targets.ts';
+import type { PlannedQueue, VhostPlan } from '../../runs/migration/plan/vhost-plan.ts';
+import { migrationTexts } from '../../runs/migration/texts.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
 
 export const changeTexts: RunTexts = {
   course: migrationTexts.course,

@@ -1,19 +1,19 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies } from '../../api/policies.js';
-import { listQueues } from '../../api/queues.js';
-import { queueSubjects } from '../../checks/finding.js';
-import { findLinkLoss } from '../../checks/preflight/federation.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { becomesDenied } from '../../checks/upgrade/deprecations.js';
-import { highDeliveryLimit } from '../../queues/quorum/settings.js';
-import { gainsFeature } from '../../versions/capabilities.js';
-import { defaultLimitText, planRetries } from '../rolling-upgrade/keep-retries.js';
-import { clients, confirms, globalPrefetch, oldAddresses, onlyLogged } from './clients.js';
-import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.js';
-import { definitions } from './definitions.js';
-import { type Facts, readFacts } from './facts.js';
-import { mirroring } from './mirroring.js';
-import { orPassed, type Report, toReport, unknown } from './report.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { listQueues } from '../../api/queues.ts';
+import { queueSubjects } from '../../checks/finding.ts';
+import { findLinkLoss } from '../../checks/preflight/federation.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { becomesDenied } from '../../checks/upgrade/deprecations.ts';
+import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { gainsFeature } from '../../versions/capabilities.ts';
+import { defaultLimitText, planRetries } from '../rolling-upgrade/keep-retries.ts';
+import { clients, confirms, globalPrefetch, oldAddresses, onlyLogged } from './clients.ts';
+import { flags, khepri, nodes, path, plugins, ramNodes } from './cluster.ts';
+import { definitions } from './definitions.ts';
+import { type Facts, readFacts } from './facts.ts';
+import { mirroring } from './mirroring.ts';
+import { orPassed, type Report, toReport, unknown } from './report.ts';
 
 /**
  * Checks every hop to `target`, a version or a series, with requests that any node can answer. `permitted` names the

@@ -1,24 +1,24 @@
-import { channelItems } from '../../api/connections.js';
-import { asRecord } from '../../api/shapes.js';
-import { statisticsOff } from '../../checks/facts/missing-data.js';
-import type { Subject } from '../../checks/finding.js';
-import { prefetchChoices } from '../../checks/preflight/global-prefetch.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
+import { channelItems } from '../../api/connections.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { statisticsOff } from '../../checks/facts/missing-data.ts';
+import type { Subject } from '../../checks/finding.ts';
+import { prefetchChoices } from '../../checks/preflight/global-prefetch.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
 import {
   clientChangesBetween,
   findAffectedClients,
   oldAddressClients,
   oldAddressesText,
-} from '../../checks/upgrade/clients.js';
-import { becomesDenied, levelOfUse, prefetchText } from '../../checks/upgrade/deprecations.js';
-import { finding } from '../../checks/upgrade/findings.js';
-import { findUnconfirmedPublishers } from '../../checks/upgrade/unconfirmed-publishers.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { permitKey } from '../../versions/config-settings.js';
-import type { Facts } from './facts.js';
-import { needsAllNodes, orPassed, unknown } from './report.js';
+} from '../../checks/upgrade/clients.ts';
+import { becomesDenied, levelOfUse, prefetchText } from '../../checks/upgrade/deprecations.ts';
+import { finding } from '../../checks/upgrade/findings.ts';
+import { findUnconfirmedPublishers } from '../../checks/upgrade/unconfirmed-publishers.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { permitKey } from '../../versions/config-settings.ts';
+import type { Facts } from './facts.ts';
+import { needsAllNodes, orPassed, unknown } from './report.ts';
 
 /** Finds the connected clients that the target refuses or treats differently. */
 export const clients = needsAllNodes(async ({ api, from, to, hasStatistics }) => {

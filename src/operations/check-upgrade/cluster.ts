@@ -1,20 +1,20 @@
-import { getListeners } from '../../api/overview.js';
-import { enableFlagsText } from '../../checks/features/features.js';
-import { khepriObstacle } from '../../checks/features/flag-guard.js';
-import { mayHaveOldQueues, uncheckedText } from '../../checks/features/old-queues.js';
-import { joinNames, messageOf, type Subject } from '../../checks/finding.js';
-import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import { isKhepri, judgeFlags, judgeRamNodes, khepriOffText } from '../../checks/upgrade/cluster.js';
-import { withDelayedPlugin } from '../../checks/upgrade/config.js';
-import { finding } from '../../checks/upgrade/findings.js';
-import { judgePath } from '../../checks/upgrade/path.js';
-import { commandToType } from '../../text/advice.js';
-import { losesFeature } from '../../versions/capabilities.js';
-import { pluginChangesBetween } from '../../versions/config-rules.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { flagsRequiredBefore } from '../../versions/version-requirements.js';
-import { type Facts, hopName } from './facts.js';
-import { orPassed, unknown } from './report.js';
+import { getListeners } from '../../api/overview.ts';
+import { enableFlagsText } from '../../checks/features/features.ts';
+import { khepriObstacle } from '../../checks/features/flag-guard.ts';
+import { mayHaveOldQueues, uncheckedText } from '../../checks/features/old-queues.ts';
+import { joinNames, messageOf, type Subject } from '../../checks/finding.ts';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
+import { isKhepri, judgeFlags, judgeRamNodes, khepriOffText } from '../../checks/upgrade/cluster.ts';
+import { withDelayedPlugin } from '../../checks/upgrade/config.ts';
+import { finding } from '../../checks/upgrade/findings.ts';
+import { judgePath } from '../../checks/upgrade/path.ts';
+import { commandToType } from '../../text/advice.ts';
+import { losesFeature } from '../../versions/capabilities.ts';
+import { pluginChangesBetween } from '../../versions/config-rules.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { flagsRequiredBefore } from '../../versions/version-requirements.ts';
+import { type Facts, hopName } from './facts.ts';
+import { orPassed, unknown } from './report.ts';
 
 /** RabbitMQ supports every hop. */
 export function path(facts: Facts): readonly Verdict[] {

@@ -1,18 +1,18 @@
-import { consumerItems } from '../../api/connections.js';
-import type { Fields } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Subject } from '../../checks/finding.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { changedDefinitions } from '../../checks/topology/changed-definitions.js';
-import { type LiveObject, singular } from '../../checks/topology/live-definitions.js';
-import { judgeDeclarations } from '../../checks/upgrade/declarations.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { firstVersionWith } from '../../versions/capabilities.js';
-import { permitKey } from '../../versions/config-settings.js';
-import type { Refusal } from '../../versions/refusals/refusals.js';
-import { clientSubjects, permitAdvice } from './clients.js';
-import { type Facts, hopName, isProviderPolicy } from './facts.js';
-import { needsAllNodes, orPassed } from './report.js';
+import { consumerItems } from '../../api/connections.ts';
+import type { Fields } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Subject } from '../../checks/finding.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import { changedDefinitions } from '../../checks/topology/changed-definitions.ts';
+import { type LiveObject, singular } from '../../checks/topology/live-definitions.ts';
+import { judgeDeclarations } from '../../checks/upgrade/declarations.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { firstVersionWith } from '../../versions/capabilities.ts';
+import { permitKey } from '../../versions/config-settings.ts';
+import type { Refusal } from '../../versions/refusals/refusals.ts';
+import { clientSubjects, permitAdvice } from './clients.ts';
+import { type Facts, hopName, isProviderPolicy } from './facts.ts';
+import { needsAllNodes, orPassed } from './report.ts';
 
 /** Finds what a version on the way refuses to declare, with the consumers of such queues, or treats differently. */
 export const definitions = needsAllNodes(async (facts) => {

@@ -1,18 +1,18 @@
-import { TagNeeded } from '../../api/errors.js';
-import { type FeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { type ClusterNode, listNodes } from '../../api/nodes.js';
-import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/overview.js';
-import { asRecord } from '../../api/shapes.js';
-import { getCurrentUser } from '../../api/users.js';
-import { type FlagMember, fromOverview, fromRow } from '../../checks/features/flag-guard.js';
-import { distinctVersions } from '../../checks/nodes/versions.js';
-import type { Hop } from '../../checks/upgrade/path.js';
-import { isProviderPolicyName } from '../../definitions/own-objects.js';
-import { CheckFailed } from '../../errors.js';
-import { seriesOf } from '../../versions/capabilities.js';
-import { newestKnownPatch } from '../../versions/upgrade-path.js';
-import { versionsBetween } from '../upgrade-via/route.js';
+import { TagNeeded } from '../../api/errors.ts';
+import { type FeatureFlag, listFeatureFlags } from '../../api/feature-flags.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { type ClusterNode, listNodes } from '../../api/nodes.ts';
+import { getOverview, hasStatisticsDisabled, type Overview } from '../../api/overview.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import { type FlagMember, fromOverview, fromRow } from '../../checks/features/flag-guard.ts';
+import { distinctVersions } from '../../checks/nodes/versions.ts';
+import type { Hop } from '../../checks/upgrade/path.ts';
+import { isProviderPolicyName } from '../../definitions/own-objects.ts';
+import { CheckFailed } from '../../errors.ts';
+import { seriesOf } from '../../versions/capabilities.ts';
+import { newestKnownPatch } from '../../versions/upgrade-path.ts';
+import { versionsBetween } from '../upgrade-via/route.ts';
 
 /** What several checks need. `from` is the lowest running version, and `to` the target. */
 export interface Facts extends Hop {

@@ -1,19 +1,19 @@
-import { listQueues } from '../../api/queues.js';
-import { joinNames, queueName, type Subject } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { joinQueues } from '../../checks/queue-list.js';
+import { listQueues } from '../../api/queues.ts';
+import { joinNames, queueName, type Subject } from '../../checks/finding.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../checks/queue-list.ts';
 import {
   findMirroringPolicies,
   lackWarnings,
   leftoverPolicyAdvice,
   type MirroringPolicy,
   policyName,
-} from '../../definitions/mirroring-policies.js';
-import { counted } from '../../format/prose.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature, losesFeature } from '../../versions/capabilities.js';
-import { type Facts, isProviderPolicy } from './facts.js';
-import { orPassed } from './report.js';
+} from '../../definitions/mirroring-policies.ts';
+import { counted } from '../../format/prose.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature, losesFeature } from '../../versions/capabilities.ts';
+import { type Facts, isProviderPolicy } from './facts.ts';
+import { orPassed } from './report.ts';
 
 /** Reports all mirroring policies as one finding, with the queues to convert, if the way leads into RabbitMQ 4. */
 export async function mirroring(facts: Facts): Promise<readonly Verdict[]> {

@@ -1,13 +1,13 @@
-import { messageOf, type Subject } from '../../checks/finding.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import type { Hop } from '../../checks/upgrade/path.js';
-import { type Paint, painter, type StreamColours } from '../../format/colours.js';
-import { counted, folded } from '../../format/prose.js';
-import type { Result } from '../../format/result.js';
-import { visible, visibleJson, visibleLines } from '../../format/visible.js';
-import { commandToType } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
-import { type Facts, hopName } from './facts.js';
+import { messageOf, type Subject } from '../../checks/finding.ts';
+import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import type { Hop } from '../../checks/upgrade/path.ts';
+import { type Paint, painter, type StreamColours } from '../../format/colours.ts';
+import { counted, folded } from '../../format/prose.ts';
+import type { Result } from '../../format/result.ts';
+import { visible, visibleJson, visibleLines } from '../../format/visible.ts';
+import { commandToType } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import { type Facts, hopName } from './facts.ts';
 
 /** Has the keys of `-o json`. */
 export interface Report extends Hop {

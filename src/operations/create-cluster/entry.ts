@@ -1,15 +1,15 @@
-import type { Node } from '../../cluster/cluster.js';
-import { isFullName } from '../../config/addresses.js';
-import type { Result } from '../../format/result.js';
-import { readMachine } from '../../runs/install/machine.js';
-import { parseNodeArguments } from '../../runs/options/node-arguments.js';
-import { clusterOfNode } from '../../runs/reach/cluster-of-node.js';
-import { fullName } from '../../runs/reach/open-run-nodes.js';
-import { type RecordedRun, stateDirectory, unfinishedRun } from '../../runs/records/journal.js';
-import { installsFirstNode } from '../../runs/records/plan.js';
-import { type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
-import type { CreationFlags } from './options.js';
-import { createClusterSpec } from './spec.js';
+import type { Node } from '../../cluster/cluster.ts';
+import { isFullName } from '../../config/addresses.ts';
+import type { Result } from '../../format/result.ts';
+import { readMachine } from '../../runs/install/machine.ts';
+import { parseNodeArguments } from '../../runs/options/node-arguments.ts';
+import { clusterOfNode } from '../../runs/reach/cluster-of-node.ts';
+import { fullName } from '../../runs/reach/open-run-nodes.ts';
+import { type RecordedRun, stateDirectory, unfinishedRun } from '../../runs/records/journal.ts';
+import { installsFirstNode } from '../../runs/records/plan.ts';
+import { type NodeOperationInput, type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.ts';
+import type { CreationFlags } from './options.ts';
+import { createClusterSpec } from './spec.ts';
 
 /** Runs `create-cluster` or one of its subcommands through the first node. Throws UsageError for invalid arguments. */
 export function runCreateCluster(context: NodeOperationInput<CreationFlags>): Result {

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { withInstall } from '../add-node/options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { withInstall } from '../add-node/options.ts';
 
 export interface CreationFlags extends OperationFlags {
   readonly install?: boolean;

@@ -1,32 +1,32 @@
-import { exportDefinitions } from '../../api/definitions.js';
-import { parseJson, printJson } from '../../api/json.js';
-import type { RequestOptions } from '../../api/management-api.js';
-import { getFullOverview, putClusterName } from '../../api/overview.js';
-import { isFound } from '../../api/refusals.js';
-import { getCurrentUser, getUser, withPassword } from '../../api/users.js';
-import { joinNames } from '../../checks/finding.js';
-import { importedLinkVerdicts } from '../../checks/preflight/imported-links.js';
-import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
-import { uncheckedBlocker, type Verdict, warning } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import { importWithoutGrants } from '../../definitions/import.js';
-import { parseDefinitions, textSource } from '../../definitions/read-definitions.js';
-import { describeUnknownNames } from '../../definitions/unknown-names.js';
-import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { awaitSeenByAll } from '../../runs/membership/agreement.js';
-import { joiningNodeContext } from '../../runs/membership/rollback.js';
-import { applyOverrides } from '../../runs/planning/preflight.js';
-import { installsFirstNode } from '../../runs/records/plan.js';
-import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
-import { verify } from '../../runs/steps/verify.js';
-import { commandToType } from '../../text/advice.js';
-import { addNode } from '../add-node/procedure.js';
-import type { CreationOptions, CreationPlan } from './options.js';
+import { exportDefinitions } from '../../api/definitions.ts';
+import { parseJson, printJson } from '../../api/json.ts';
+import type { RequestOptions } from '../../api/management-api.ts';
+import { getFullOverview, putClusterName } from '../../api/overview.ts';
+import { isFound } from '../../api/refusals.ts';
+import { getCurrentUser, getUser, withPassword } from '../../api/users.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { importedLinkVerdicts } from '../../checks/preflight/imported-links.ts';
+import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.ts';
+import { uncheckedBlocker, type Verdict, warning } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import { importWithoutGrants } from '../../definitions/import.ts';
+import { parseDefinitions, textSource } from '../../definitions/read-definitions.ts';
+import { describeUnknownNames } from '../../definitions/unknown-names.ts';
+import { CheckFailed, CliError, NotFound, Unavailable } from '../../errors.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { awaitSeenByAll } from '../../runs/membership/agreement.ts';
+import { joiningNodeContext } from '../../runs/membership/rollback.ts';
+import { applyOverrides } from '../../runs/planning/preflight.ts';
+import { installsFirstNode } from '../../runs/records/plan.ts';
+import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.ts';
+import { verify } from '../../runs/steps/verify.ts';
+import { commandToType } from '../../text/advice.ts';
+import { addNode } from '../add-node/procedure.ts';
+import type { CreationOptions, CreationPlan } from './options.ts';
 import {
   applyGuestAction,
   changesPassword,
@@ -37,7 +37,7 @@ import {
   type NewPasswords,
   newPasswords,
   readDefinitions,
-} from './users-and-definitions.js';
+} from './users-and-definitions.ts';
 
 /** Joins all nodes to the first one, then applies the requested cluster setup. */
 export const createCluster: Procedure<CreationPlan> = {

@@ -1,12 +1,12 @@
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { installStates } from '../../runs/install/steps.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { lockOnceInstalled } from '../../runs/lock/part-time-lock.js';
-import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
-import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
-import { type CreationFlags, type CreationPlan, creationOptionsOf } from './options.js';
-import { createCluster } from './procedure.js';
-import { creationTexts } from './texts.js';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { installStates } from '../../runs/install/steps.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { lockOnceInstalled } from '../../runs/lock/part-time-lock.ts';
+import { joinOverrides, joinStates } from '../../runs/membership/join-steps.ts';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.ts';
+import { type CreationFlags, type CreationPlan, creationOptionsOf } from './options.ts';
+import { createCluster } from './procedure.ts';
+import { creationTexts } from './texts.ts';
 
 export const createClusterSpec: NodeOperationSpec<CreationPlan, CreationFlags> = {
   kind: 'create-cluster',

@@ -1,7 +1,7 @@
-import { joinStepsText, missingReplicaHints } from '../../runs/progress/membership-text.js';
-import { nodeNames, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.js';
-import { installsFirstNode, type Plan } from '../../runs/records/plan.js';
-import type { CreationOptions, CreationPlan } from './options.js';
+import { joinStepsText, missingReplicaHints } from '../../runs/progress/membership-text.ts';
+import { nodeNames, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.ts';
+import { installsFirstNode, type Plan } from '../../runs/records/plan.ts';
+import type { CreationOptions, CreationPlan } from './options.ts';
 
 export const creationTexts: RunTexts<CreationPlan> = {
   subject: oneAtATime,

@@ -1,7 +1,7 @@
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { drainedNodes, isDrained } from '../../checks/facts/views.js';
-import { backlogOf } from '../../checks/preflight/backlog.js';
-import { capacity, maintenance, shape } from '../../checks/preflight/capacity.js';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { drainedNodes, isDrained } from '../../checks/facts/views.ts';
+import { backlogOf } from '../../checks/preflight/backlog.ts';
+import { capacity, maintenance, shape } from '../../checks/preflight/capacity.ts';
 import {
   alarms,
   initialSync,
@@ -10,18 +10,18 @@ import {
   metadataStore,
   mirrors,
   quorum,
-} from '../../checks/preflight/cluster-health.js';
-import { confirms } from '../../checks/preflight/confirms.js';
-import { stopHookWarning } from '../../checks/preflight/containers.js';
-import { deadLetters } from '../../checks/preflight/dead-letters.js';
-import { metadataFiles } from '../../checks/preflight/metadata-files.js';
-import { inContainers, reach } from '../../checks/preflight/reach.js';
-import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
-import type { Check } from '../../checks/preflight/verdict.js';
-import type { MemberSurvey, NodeProgress, Survey } from '../../checks/survey/survey.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { asUnknown, CliError } from '../../errors.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
+} from '../../checks/preflight/cluster-health.ts';
+import { confirms } from '../../checks/preflight/confirms.ts';
+import { stopHookWarning } from '../../checks/preflight/containers.ts';
+import { deadLetters } from '../../checks/preflight/dead-letters.ts';
+import { metadataFiles } from '../../checks/preflight/metadata-files.ts';
+import { inContainers, reach } from '../../checks/preflight/reach.ts';
+import { temporaryQueues } from '../../checks/preflight/temporary-queues.ts';
+import type { Check } from '../../checks/preflight/verdict.ts';
+import type { MemberSurvey, NodeProgress, Survey } from '../../checks/survey/survey.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { asUnknown, CliError } from '../../errors.ts';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
 import {
   assertNotNeeded,
   checkPeersHealthy,
@@ -33,18 +33,18 @@ import {
   type Turn,
   type TurnFailure,
   turnRunner,
-} from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
-import { release } from '../../runs/steps/after-nodes.js';
-import { drain, revive, verifyDrain } from '../../runs/steps/drain.js';
-import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
-import { reportInventory } from '../../runs/steps/report-inventory.js';
-import { moveLeaders } from '../../runs/steps/stream-leaders.js';
-import { commandToType } from '../../text/advice.js';
+} from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { waitUntil, withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.ts';
+import { release } from '../../runs/steps/after-nodes.ts';
+import { drain, revive, verifyDrain } from '../../runs/steps/drain.ts';
+import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.ts';
+import { reportInventory } from '../../runs/steps/report-inventory.ts';
+import { moveLeaders } from '../../runs/steps/stream-leaders.ts';
+import { commandToType } from '../../text/advice.ts';
 
 interface DrainFacts {
   readonly drained: boolean;

@@ -1,13 +1,13 @@
-import { runsWith } from '../../checks/facts/node-queries.js';
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
-import { asUnknown } from '../../errors.js';
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { oneNode } from '../../runs/options/node-arguments.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
-import { drainNode } from './procedure.js';
-import { drainTexts } from './texts.js';
+import { runsWith } from '../../checks/facts/node-queries.ts';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.ts';
+import { asUnknown } from '../../errors.ts';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { oneNode } from '../../runs/options/node-arguments.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
+import { drainNode } from './procedure.ts';
+import { drainTexts } from './texts.ts';
 
 export const drainNodeSpec: NodeOperationSpec = {
   kind: 'drain-node',

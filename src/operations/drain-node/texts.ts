@@ -4,9 +4,9 @@ import {
   type RunTexts,
   runningVersionText,
   withUnaffected,
-} from '../../runs/progress/run-texts.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
+} from '../../runs/progress/run-texts.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
 
 export const drainTexts: RunTexts = {
   subject: (plan) => withUnaffected(nodeNames(plan), plan),

@@ -1,17 +1,17 @@
-import { joinNames } from '../../checks/finding.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import type { Result } from '../../format/result.js';
-import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import type { MigrationRunPlan } from '../../runs/migration/options.js';
-import { type Migration, readMigration, readMigrations } from '../../runs/migration/plan/record.js';
-import type { Selection } from '../../runs/migration/plan/vhost-plan.js';
-import { planOf } from '../../runs/migration/run-plan.js';
-import { adoptingCommands, awaitsFinish } from '../../runs/migration/status.js';
-import type { Action } from '../../runs/options/operation-flags.js';
-import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.js';
-import { migrateQueuesSpec } from './spec.js';
+import { joinNames } from '../../checks/finding.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { Result } from '../../format/result.ts';
+import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.ts';
+import { lockedBy } from '../../runs/lock/run-lock.ts';
+import type { MigrationRunPlan } from '../../runs/migration/options.ts';
+import { type Migration, readMigration, readMigrations } from '../../runs/migration/plan/record.ts';
+import type { Selection } from '../../runs/migration/plan/vhost-plan.ts';
+import { planOf } from '../../runs/migration/run-plan.ts';
+import { adoptingCommands, awaitsFinish } from '../../runs/migration/status.ts';
+import type { Action } from '../../runs/options/operation-flags.ts';
+import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.ts';
+import { migrateQueuesSpec } from './spec.ts';
 
 type EngineFlags = 'take-over' | 'detailed-exit-codes';
 

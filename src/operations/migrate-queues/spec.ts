@@ -1,11 +1,11 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import { migrationStates } from '../../cluster/stored-runs/state-name.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { type MigrationFlags, type MigrationRunPlan, migrationOptionsOf } from '../../runs/migration/options.js';
-import { migrateQueues } from '../../runs/migration/procedure.js';
-import { migrationTexts } from '../../runs/migration/texts.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import { migrationStates } from '../../cluster/stored-runs/state-name.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { type MigrationFlags, type MigrationRunPlan, migrationOptionsOf } from '../../runs/migration/options.ts';
+import { migrateQueues } from '../../runs/migration/procedure.ts';
+import { migrationTexts } from '../../runs/migration/texts.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
 
 export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> = {
   kind: 'migrate-queues',

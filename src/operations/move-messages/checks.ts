@@ -1,25 +1,25 @@
 // The checks that both kinds of move have.
 
-import { checkAlarms } from '../../api/health.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listQueues } from '../../api/queues.js';
-import { isFound, mapMissingRoute } from '../../api/refusals.js';
-import { getUser, whoAmI } from '../../api/users.js';
-import { systemClock } from '../../async/clock.js';
-import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
-import { visiblePermissions } from '../../queues/rules/entrance.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { bytesIn, hasLimit } from '../../queues/rules/room.js';
-import { findWithheld, withheldText } from '../../queues/withheld-messages.js';
-import { amqp10Blockers } from '../../runs/steps/moved-messages.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { nearest } from '../../text/nearest.js';
-import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.js';
+import { checkAlarms } from '../../api/health.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listQueues } from '../../api/queues.ts';
+import { isFound, mapMissingRoute } from '../../api/refusals.ts';
+import { getUser, whoAmI } from '../../api/users.ts';
+import { systemClock } from '../../async/clock.ts';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { duration } from '../../format/time-text.ts';
+import { visiblePermissions } from '../../queues/rules/entrance.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { bytesIn, hasLimit } from '../../queues/rules/room.ts';
+import { findWithheld, withheldText } from '../../queues/withheld-messages.ts';
+import { amqp10Blockers } from '../../runs/steps/moved-messages.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { nearest } from '../../text/nearest.ts';
+import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.ts';
 
 export interface Planned {
   /** Absent if a blocker prevented the count. */

@@ -1,17 +1,17 @@
-import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.js';
-import { countQueue } from '../../amqp/count-queue.js';
-import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
-import type { Delivery } from '../../amqp/session.js';
-import { fitsDefaultExchange } from '../../amqp/way-in.js';
-import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { commandToType } from '../../text/advice.js';
-import { allowsLoss, blocker } from './checks.js';
-import { connect, HeldMessages } from './held-messages.js';
-import { moveOptionsOf } from './move-run.js';
-import type { MoveRunOptions } from './options.js';
-import { type OriginFacts, originOf } from './origins.js';
+import { convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.ts';
+import { countQueue } from '../../amqp/count-queue.ts';
+import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
+import type { Delivery } from '../../amqp/session.ts';
+import { fitsDefaultExchange } from '../../amqp/way-in.ts';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { commandToType } from '../../text/advice.ts';
+import { allowsLoss, blocker } from './checks.ts';
+import { connect, HeldMessages } from './held-messages.ts';
+import { moveOptionsOf } from './move-run.ts';
+import type { MoveRunOptions } from './options.ts';
+import { type OriginFacts, originOf } from './origins.ts';
 
 /** The bytes that a plan advises to hold if the broker's free memory is unknown. */
 const modestBytes = 100 * 2 ** 20;

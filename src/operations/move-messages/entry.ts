@@ -1,9 +1,9 @@
-import type { Result } from '../../format/result.js';
-import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.js';
-import { lockOfNewMove, lockOfOpenMove } from './lock.js';
-import { moveOptionsOf } from './move-run.js';
-import type { parseMoveInput } from './options.js';
-import { moveMessagesSpec } from './spec.js';
+import type { Result } from '../../format/result.ts';
+import { type OperationInput, operation, withArguments } from '../../runs/runner/dispatch.ts';
+import { lockOfNewMove, lockOfOpenMove } from './lock.ts';
+import { moveOptionsOf } from './move-run.ts';
+import type { parseMoveInput } from './options.ts';
+import { moveMessagesSpec } from './spec.ts';
 
 /** Passes a subcommand to the engine. Several moves can be open, so the command line decides which lock counts. */
 export function moveCommand(

@@ -1,12 +1,12 @@
 import { setTimeout } from 'node:timers/promises';
-import type { MemoryGuard } from '../../amqp/memory-guard.js';
-import { QueueReader } from '../../amqp/read-queue.js';
-import type { AmqpSession, Delivery } from '../../amqp/session.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { hasSingleConsumer } from '../../queues/single-consumer.js';
-import { prefetchFor } from '../../runs/steps/shovels.js';
-import { hasFeature } from '../../versions/capabilities.js';
+import type { MemoryGuard } from '../../amqp/memory-guard.ts';
+import { QueueReader } from '../../amqp/read-queue.ts';
+import type { AmqpSession, Delivery } from '../../amqp/session.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { hasSingleConsumer } from '../../queues/single-consumer.ts';
+import { prefetchFor } from '../../runs/steps/shovels.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
 
 interface Wanted {
   readonly missing: number;
@@ -138,7 +138,7 @@ export class HeldMessages {
 
 /** Opens a connection that the caller closes. Throws like `openAmqp`. */
 export async function connect(cluster: Cluster, vhost: string, signal?: AbortSignal): Promise<AmqpSession> {
-  const { openAmqp } = await import('../../amqp/open.js');
+  const { openAmqp } = await import('../../amqp/open.ts');
   // The run reports an alarm itself.
   return openAmqp(cluster, { vhost, name: 'rabbitctl (move-messages)', url: cluster.amqpUrl, signal, warn: () => {} });
 }

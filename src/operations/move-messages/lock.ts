@@ -1,13 +1,13 @@
 // A move holds the cluster's lock only while it works. A pause leaves every message in a queue, so the move then steps
 // aside, and keeps out only another move from the same queue.
 
-import { TagNeeded } from '../../api/errors.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { getGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import { listVhosts } from '../../api/vhosts.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
+import { TagNeeded } from '../../api/errors.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { listVhosts } from '../../api/vhosts.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
 import {
   clusterParameters,
   isDeadHere,
@@ -18,23 +18,23 @@ import {
   parentParameters,
   placeOfLock,
   thisOwner,
-} from '../../cluster/stored-runs/lock-record.js';
-import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.js';
-import { CheckFailed, Locked } from '../../errors.js';
-import type { LockedRun, LockKind } from '../../runs/lock/lock-kind.js';
-import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.js';
-import { lockedBy, RunLock } from '../../runs/lock/run-lock.js';
-import type { Action } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
-import type { MoveOptions, MovePlan } from './options.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.ts';
+import { CheckFailed, Locked } from '../../errors.ts';
+import type { LockedRun, LockKind } from '../../runs/lock/lock-kind.ts';
+import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.ts';
+import { lockedBy, RunLock } from '../../runs/lock/run-lock.ts';
+import type { Action } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { MoveOptions, MovePlan } from './options.ts';
 import {
   describePausedMove,
   type PausedMove,
   readPausedMove,
   readPausedMoves,
   writePausedMove,
-} from './paused-moves.js';
+} from './paused-moves.ts';
 
 /** What the command line of `status`, `resume` or `abort` says about its move. */
 interface Choice {

@@ -1,18 +1,18 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { asRecord } from '../../api/shapes.js';
-import { moveParameter } from '../../cluster/stored-runs/lock-record.js';
-import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.js';
-import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.js';
-import { CheckFailed, type CliError, Defect, TimedOut, Unavailable } from '../../errors.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { waitUntil } from '../../runs/engine/wait-until.js';
-import { demandOneSide } from '../../runs/steps/one-side.js';
-import { progressText } from '../../runs/steps/shovels.js';
-import { commandToType } from '../../text/advice.js';
-import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.js';
-import { readPausedMove } from './paused-moves.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { moveParameter } from '../../cluster/stored-runs/lock-record.ts';
+import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.ts';
+import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import { CheckFailed, type CliError, Defect, TimedOut, Unavailable } from '../../errors.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { waitUntil } from '../../runs/engine/wait-until.ts';
+import { demandOneSide } from '../../runs/steps/one-side.ts';
+import { progressText } from '../../runs/steps/shovels.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.ts';
+import { readPausedMove } from './paused-moves.ts';
 
 /** The progress of a move. It is stored in the cluster before each batch, so that any machine can continue. */
 export interface MoveProgress {
@@ -53,10 +53,12 @@ export class MoveRun {
   #began = { at: 0, moved: 0 };
   #reportedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(
-    readonly engine: Engine<MovePlan>,
-    readonly timeout: number,
-  ) {
+  readonly engine: Engine<MovePlan>;
+  readonly timeout: number;
+
+  constructor(engine: Engine<MovePlan>, timeout: number) {
+    this.engine = engine;
+    this.timeout = timeout;
     this.api = engine.cluster.api;
     this.options = moveOptionsOf(engine.plan.options);
     this.planned = engine.plan.move ?? { messages: 0, targets: [] };

@@ -1,9 +1,9 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import { parseNamedAction } from '../../runs/options/named-action.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import { parseNamedAction } from '../../runs/options/named-action.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
 
 export interface MoveRunOptions extends RunOptions {
   readonly move?: MoveOptions;

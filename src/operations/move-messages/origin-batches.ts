@@ -1,19 +1,19 @@
 // --to-origin uses AMQP, because only a client can count by origin and leave a message in its place.
-import { withoutDeliveryCounts } from '../../amqp/added-headers.js';
-import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.js';
-import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.js';
-import { WayIn } from '../../amqp/way-in.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
-import { openEntrance } from '../../queues/rules/entrance.js';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { bytesInFlight } from '../../runs/steps/shovels.js';
-import { alarmText } from './checks.js';
-import { connect, HeldMessages } from './held-messages.js';
-import { checkHealth, type MoveRun } from './move-run.js';
-import { type Origin, type OriginFacts, originOf, readOriginFacts } from './origins.js';
-import { Pace } from './pace.js';
-import { disorderText } from './report.js';
+import { withoutDeliveryCounts } from '../../amqp/added-headers.ts';
+import { LowMemory, MemoryGuard } from '../../amqp/memory-guard.ts';
+import type { AmqpSession, Delivery, PublishOutcome } from '../../amqp/session.ts';
+import { WayIn } from '../../amqp/way-in.ts';
+import { CheckFailed, TimedOut } from '../../errors.ts';
+import { openEntrance } from '../../queues/rules/entrance.ts';
+import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { bytesInFlight } from '../../runs/steps/shovels.ts';
+import { alarmText } from './checks.ts';
+import { connect, HeldMessages } from './held-messages.ts';
+import { checkHealth, type MoveRun } from './move-run.ts';
+import { type Origin, type OriginFacts, originOf, readOriginFacts } from './origins.ts';
+import { Pace } from './pace.ts';
+import { disorderText } from './report.ts';
 
 interface DeadLetter {
   readonly delivery: Delivery;

@@ -1,13 +1,13 @@
-import { amqp10Losses } from '../../amqp/amqp10.js';
-import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
-import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.js';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { hasSingleConsumer } from '../../queues/single-consumer.js';
-import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
-import { hasFeature } from '../../versions/capabilities.js';
+import { amqp10Losses } from '../../amqp/amqp10.ts';
+import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
+import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.ts';
+import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { hasSingleConsumer } from '../../queues/single-consumer.ts';
+import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
 import {
   blocker,
   checkLifetime,
@@ -19,12 +19,12 @@ import {
   missingQueue,
   type Planned,
   riskOfLoss,
-} from './checks.js';
-import { countOrigins, type Group } from './count-origins.js';
-import { readLock } from './lock.js';
-import { moveOptionsOf } from './move-run.js';
-import { readOriginFacts } from './origins.js';
-import { disorderText, stayingAdvice } from './report.js';
+} from './checks.ts';
+import { countOrigins, type Group } from './count-origins.ts';
+import { readLock } from './lock.ts';
+import { moveOptionsOf } from './move-run.ts';
+import { readOriginFacts } from './origins.ts';
+import { disorderText, stayingAdvice } from './report.ts';
 
 /** Reads the dead letters without removing them, and counts them by origin and reason. Throws the errors of AMQP. */
 export async function planOrigins(

@@ -1,17 +1,17 @@
 // Decides where a failed message returns to.
 
 import { unescape as unescapeText } from 'node:querystring';
-import type { Headers, Message } from '../../amqp/message.js';
-import { asRecord } from '../../api/shapes.js';
-import { type CurrentUser, getCurrentUser } from '../../api/users.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.js';
-import type { QueuesByName } from '../../queues/rules/queue-facts.js';
-import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.js';
-import { temporaryName } from '../../runs/migration/plan/record.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { unfitness } from './checks.js';
-import type { MoveOptions } from './options.js';
+import type { Headers, Message } from '../../amqp/message.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { type CurrentUser, getCurrentUser } from '../../api/users.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.ts';
+import type { QueuesByName } from '../../queues/rules/queue-facts.ts';
+import { type Routes, reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
+import { temporaryName } from '../../runs/migration/plan/record.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { unfitness } from './checks.ts';
+import type { MoveOptions } from './options.ts';
 
 export interface Origin {
   readonly queue: string;

@@ -1,9 +1,9 @@
-import { TimedOut } from '../../errors.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { hasLateRoom } from '../../queues/rules/queue-facts.js';
-import { roomIn } from '../../queues/rules/room.js';
-import { alarmText, allowsLoss } from './checks.js';
-import { type CountedQueue, checkHealth, countsPending, type MoveRun } from './move-run.js';
+import { TimedOut } from '../../errors.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import { hasLateRoom } from '../../queues/rules/queue-facts.ts';
+import { roomIn } from '../../queues/rules/room.ts';
+import { alarmText, allowsLoss } from './checks.ts';
+import { type CountedQueue, checkHealth, countsPending, type MoveRun } from './move-run.ts';
 
 /** Each refused batch uses two deliveries of its messages, so these stay within the default delivery limit of 20. */
 const unseenBatches = 5;

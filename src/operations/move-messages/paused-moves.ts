@@ -1,9 +1,9 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
-import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/stored-runs/lock-record.js';
-import { putRecord } from '../../cluster/stored-runs/packed-records.js';
-import { storedVersion } from '../../cluster/stored-runs/stored-version.js';
-import type { MovePlan } from './options.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.ts';
+import { type LockRecord, parsePausedMoves, pausedMovesParameter } from '../../cluster/stored-runs/lock-record.ts';
+import { putRecord } from '../../cluster/stored-runs/packed-records.ts';
+import { storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import type { MovePlan } from './options.ts';
 
 /** The values that a move had in its three global parameters when it paused. */
 export interface PausedMove {

@@ -1,29 +1,29 @@
-import { listNodes } from '../../api/nodes.js';
-import { getCurrentUser } from '../../api/users.js';
-import { checkVhost } from '../../api/vhosts.js';
-import { systemClock } from '../../async/clock.js';
-import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunNodes } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.js';
-import { countLastDeliveries } from '../../queues/rules/last-delivery.js';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { bytesIn } from '../../queues/rules/room.js';
-import { hasSingleConsumer } from '../../queues/single-consumer.js';
-import type { PlanResult } from '../../runs/engine/procedure.js';
-import { missingPlugin } from '../../runs/migration/plan/cluster-checks.js';
-import { readSettings } from '../../runs/migration/plan/survey.js';
-import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.js';
-import { noteAbsent } from '../../runs/steps/one-side.js';
-import { prefetchFor } from '../../runs/steps/shovels.js';
-import { allowedBy } from '../../runs/vhosts/findings.js';
-import { oversizedFindings, sampleBacklogs } from '../../runs/vhosts/oversized-messages.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
+import { listNodes } from '../../api/nodes.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import { checkVhost } from '../../api/vhosts.ts';
+import { systemClock } from '../../async/clock.ts';
+import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { NotPermitted } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import { isLowLimit, raiseLimitAdvice } from '../../queues/rules/delivery-limit.ts';
+import { countLastDeliveries } from '../../queues/rules/last-delivery.ts';
+import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { bytesIn } from '../../queues/rules/room.ts';
+import { hasSingleConsumer } from '../../queues/single-consumer.ts';
+import type { PlanResult } from '../../runs/engine/procedure.ts';
+import { missingPlugin } from '../../runs/migration/plan/cluster-checks.ts';
+import { readSettings } from '../../runs/migration/plan/survey.ts';
+import { amqp10Lines, checkRetries, entranceLines } from '../../runs/steps/moved-messages.ts';
+import { noteAbsent } from '../../runs/steps/one-side.ts';
+import { prefetchFor } from '../../runs/steps/shovels.ts';
+import { allowedBy } from '../../runs/vhosts/findings.ts';
+import { oversizedFindings, sampleBacklogs } from '../../runs/vhosts/oversized-messages.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
 import {
   alarmText,
   blocker,
@@ -37,11 +37,11 @@ import {
   missingQueue,
   type Planned,
   riskOfLoss,
-} from './checks.js';
-import { moveOptionsOf } from './move-run.js';
-import type { MoveOptions } from './options.js';
-import { planOrigins } from './origin-plan.js';
-import { findShovelApi, refusalsCost } from './shovel-node.js';
+} from './checks.ts';
+import { moveOptionsOf } from './move-run.ts';
+import type { MoveOptions } from './options.ts';
+import { planOrigins } from './origin-plan.ts';
+import { findShovelApi, refusalsCost } from './shovel-node.ts';
 
 /** Counts the messages and checks the queues. Throws API errors, and DataError if the virtual host does not exist. */
 export async function planMove(

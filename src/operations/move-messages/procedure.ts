@@ -1,20 +1,20 @@
-import { keepingLeases } from '../../amqp/keep-leases.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { deleteParameter, listParameters } from '../../api/parameters.js';
-import { isFound } from '../../api/refusals.js';
-import { asUnknown } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
-import { commandToType } from '../../text/advice.js';
-import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.js';
-import type { MovePlan } from './options.js';
-import { returnToOrigins } from './origin-batches.js';
-import { describePausedMove, readPausedMoves } from './paused-moves.js';
-import { planMove } from './plan.js';
-import { reportArrival } from './report.js';
-import { moveWithShovels } from './shovel-batches.js';
+import { keepingLeases } from '../../amqp/keep-leases.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deleteParameter, listParameters } from '../../api/parameters.ts';
+import { isFound } from '../../api/refusals.ts';
+import { asUnknown } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.ts';
+import { commandToType } from '../../text/advice.ts';
+import { type MoveProgress, MoveRun, moveOptionsOf, movePrefix, readProgress } from './move-run.ts';
+import type { MovePlan } from './options.ts';
+import { returnToOrigins } from './origin-batches.ts';
+import { describePausedMove, readPausedMoves } from './paused-moves.ts';
+import { planMove } from './plan.ts';
+import { reportArrival } from './report.ts';
+import { moveWithShovels } from './shovel-batches.ts';
 
 /** Moves a counted number of messages out of a queue. At every moment, each is in the source, in its target or in both. */
 export const moveMessages: ClusterProcedure = {

@@ -1,11 +1,11 @@
-import { counted } from '../../format/prose.js';
-import { hasLimit, roomIn } from '../../queues/rules/room.js';
-import { withheldIn } from '../../queues/withheld-messages.js';
-import type { ClosingWords } from '../../runs/engine/procedure.js';
-import { commandToType } from '../../text/advice.js';
-import { type CountedQueue, countsPending, type MoveRun } from './move-run.js';
-import type { MoveOptions } from './options.js';
-import { dropText } from './pace.js';
+import { counted } from '../../format/prose.ts';
+import { hasLimit, roomIn } from '../../queues/rules/room.ts';
+import { withheldIn } from '../../queues/withheld-messages.ts';
+import type { ClosingWords } from '../../runs/engine/procedure.ts';
+import { commandToType } from '../../text/advice.ts';
+import { type CountedQueue, countsPending, type MoveRun } from './move-run.ts';
+import type { MoveOptions } from './options.ts';
+import { dropText } from './pace.ts';
 
 /** Compares the counts of the queues with those before the move. Clients may have changed them, so a difference is no failure. */
 export async function reportArrival(run: MoveRun): Promise<ClosingWords> {

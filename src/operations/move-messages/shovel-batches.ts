@@ -1,18 +1,18 @@
 // One shovel for the whole move would count refused messages as moved, count from zero after a restart, and use up a
 // delivery limit within seconds on a full target. So each shovel moves one batch, and then deletes itself.
 
-import { deleteParameter, getParameter } from '../../api/parameters.js';
-import { isFound } from '../../api/refusals.js';
-import { asUnknown, CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
-import { openEntrance } from '../../queues/rules/entrance.js';
-import { hasLateRoom, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { reviveShovelSupervisors } from '../../runs/steps/shovel-supervisor.js';
-import { prefetchFor, putShovel } from '../../runs/steps/shovels.js';
-import { commandToType } from '../../text/advice.js';
-import { alarmText } from './checks.js';
-import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.js';
-import { Pace } from './pace.js';
-import { answers, findShovelApi } from './shovel-node.js';
+import { deleteParameter, getParameter } from '../../api/parameters.ts';
+import { isFound } from '../../api/refusals.ts';
+import { asUnknown, CheckFailed, CliError, Locked, TimedOut } from '../../errors.ts';
+import { openEntrance } from '../../queues/rules/entrance.ts';
+import { hasLateRoom, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { reviveShovelSupervisors } from '../../runs/steps/shovel-supervisor.ts';
+import { prefetchFor, putShovel } from '../../runs/steps/shovels.ts';
+import { commandToType } from '../../text/advice.ts';
+import { alarmText } from './checks.ts';
+import { type Batch, type CountedQueue, checkHealth, type MoveRun, movePrefix } from './move-run.ts';
+import { Pace } from './pace.ts';
+import { answers, findShovelApi } from './shovel-node.ts';
 
 /** Moves the planned number of messages, or fewer if the source runs empty. Throws TimedOut if a batch does not end. */
 export async function moveWithShovels(run: MoveRun, target: string): Promise<void> {

@@ -3,13 +3,13 @@
 // - If the node dies, the shovel starts again on another and counts from zero. If a classic target has died with it,
 //   the last messages of the source are then refused until the count is full.
 
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { listNodes } from '../../api/nodes.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { asUnknown } from '../../errors.js';
-import { getDefinition, isLowLimit } from '../../queues/rules/delivery-limit.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { countsRefusals } from '../../queues/rules/shovel-losses.js';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { listNodes } from '../../api/nodes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { asUnknown } from '../../errors.ts';
+import { getDefinition, isLowLimit } from '../../queues/rules/delivery-limit.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { countsRefusals } from '../../queues/rules/shovel-losses.ts';
 
 /** Returns the API of a node that suits the shovels; undefined if none is known to answer. Throws API errors. */
 export async function findShovelApi(

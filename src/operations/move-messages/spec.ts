@@ -1,10 +1,10 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { openOutsiders } from '../../runs/reach/open-members.js';
-import { lockOfOpenMove, readMemberNames } from './lock.js';
-import { type MoveFlags, type MovePlan, moveRunOptionsOf } from './options.js';
-import { moveMessages } from './procedure.js';
-import { moveTexts } from './texts.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { openOutsiders } from '../../runs/reach/open-members.ts';
+import { lockOfOpenMove, readMemberNames } from './lock.ts';
+import { type MoveFlags, type MovePlan, moveRunOptionsOf } from './options.ts';
+import { moveMessages } from './procedure.ts';
+import { moveTexts } from './texts.ts';
 
 export const moveMessagesSpec: OperationSpec<MovePlan, MoveFlags> = {
   kind: 'move-messages',

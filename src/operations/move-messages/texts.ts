@@ -1,6 +1,6 @@
-import { counted } from '../../format/prose.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
-import type { MovePlan } from './options.js';
+import { counted } from '../../format/prose.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
+import type { MovePlan } from './options.ts';
 
 export const moveTexts: RunTexts<MovePlan> = {
   course: ({ move }) =>

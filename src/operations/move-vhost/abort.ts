@@ -1,27 +1,27 @@
 // Returns the messages that have moved, and opens the source.
 
-import { listVhostLimits } from '../../api/limits.js';
-import { listVhostPermissions } from '../../api/permissions.js';
-import { joinNames } from '../../checks/finding.js';
-import { openingCommand } from '../../cluster/stored-runs/vhost-moves.js';
-import { fetchBroker } from '../../definitions/import-preview.js';
-import { asUnknown, CheckFailed, CliError, Interrupted, Locked } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { allowsUnreachedNode, type Engine } from '../../runs/engine/engine.js';
-import type { Abort, ClosingWords } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { borrowPermissions, returnPermissions } from '../../runs/vhosts/permissions.js';
-import { commandInCluster, lines } from '../../text/advice.js';
-import { describeReturn } from './arrival.js';
-import { openSource, withTarget } from './both-sides.js';
-import { compareDefinitions, isCopied, isMoved } from './compare.js';
-import { copyQueues } from './copy.js';
-import { readDefinitions } from './definitions.js';
-import type { OpenCluster, VhostMovePlan } from './options.js';
-import { isStillClosed, keptIn, type MoveRecord } from './record.js';
-import { moveCommand, type Side } from './side.js';
-import { askTarget, hasFinished, mayBeOutdated, noteServed, openAsBefore, servesUnrecorded } from './standing.js';
-import { keepLeases, Transfer } from './transfer.js';
+import { listVhostLimits } from '../../api/limits.ts';
+import { listVhostPermissions } from '../../api/permissions.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { openingCommand } from '../../cluster/stored-runs/vhost-moves.ts';
+import { fetchBroker } from '../../definitions/import-preview.ts';
+import { asUnknown, CheckFailed, CliError, Interrupted, Locked } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { allowsUnreachedNode, type Engine } from '../../runs/engine/engine.ts';
+import type { Abort, ClosingWords } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { borrowPermissions, returnPermissions } from '../../runs/vhosts/permissions.ts';
+import { commandInCluster, lines } from '../../text/advice.ts';
+import { describeReturn } from './arrival.ts';
+import { openSource, withTarget } from './both-sides.ts';
+import { compareDefinitions, isCopied, isMoved } from './compare.ts';
+import { copyQueues } from './copy.ts';
+import { readDefinitions } from './definitions.ts';
+import type { OpenCluster, VhostMovePlan } from './options.ts';
+import { isStillClosed, keptIn, type MoveRecord } from './record.ts';
+import { moveCommand, type Side } from './side.ts';
+import { askTarget, hasFinished, mayBeOutdated, noteServed, openAsBefore, servesUnrecorded } from './standing.ts';
+import { keepLeases, Transfer } from './transfer.ts';
 
 /** Seconds for which the clients stay out while no message returns. */
 const patience = 10;

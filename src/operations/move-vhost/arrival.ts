@@ -1,17 +1,17 @@
 // Compares what the queues hold after a move, or after its abort, with what those of the source had.
 
-import { joinNames } from '../../checks/finding.js';
-import { CheckFailed } from '../../errors.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
-import { isAccepted } from '../../runs/engine/consent.js';
-import { compareCounts, type Difference, type ExpectedCount } from '../../runs/vhosts/compare-counts.js';
-import { lines } from '../../text/advice.js';
-import { keptIn } from './record.js';
-import type { Side } from './side.js';
-import { duplicatesText } from './texts.js';
-import { type Count, countMoved, countQueues, silenceOf, type Transfer } from './transfer.js';
+import { joinNames } from '../../checks/finding.ts';
+import { CheckFailed } from '../../errors.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import { readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import { compareCounts, type Difference, type ExpectedCount } from '../../runs/vhosts/compare-counts.ts';
+import { lines } from '../../text/advice.ts';
+import { keptIn } from './record.ts';
+import type { Side } from './side.ts';
+import { duplicatesText } from './texts.ts';
+import { type Count, countMoved, countQueues, silenceOf, type Transfer } from './transfer.ts';
 
 export const expectedCounts = (counts: readonly Count[]): readonly ExpectedCount[] =>
   counts.flatMap(({ queue: { name, messageTtl }, ready }) =>

@@ -1,22 +1,22 @@
 // Opens the two sides of a run. The engine has locked the source; the target gets the same lock.
 
-import { joinNames } from '../../checks/finding.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { readMemberView } from '../../cluster/member-states.js';
-import { thisOwner } from '../../cluster/stored-runs/lock-record.js';
-import { asUnknown, CheckFailed, CliError, Locked } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { RunLock } from '../../runs/lock/run-lock.js';
-import { followMajority } from '../../runs/reach/majority-side.js';
-import { asLockHolder } from '../../runs/runner/guard-writes.js';
-import { returnPermissions } from '../../runs/vhosts/permissions.js';
-import { commandInCluster, lines } from '../../text/advice.js';
-import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
-import type { MoveRecord } from './record.js';
-import { Side } from './side.js';
-import { askTarget } from './standing.js';
+import { joinNames } from '../../checks/finding.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import { readMemberView } from '../../cluster/member-states.ts';
+import { thisOwner } from '../../cluster/stored-runs/lock-record.ts';
+import { asUnknown, CheckFailed, CliError, Locked } from '../../errors.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { RunLock } from '../../runs/lock/run-lock.ts';
+import { followMajority } from '../../runs/reach/majority-side.ts';
+import { asLockHolder } from '../../runs/runner/guard-writes.ts';
+import { returnPermissions } from '../../runs/vhosts/permissions.ts';
+import { commandInCluster, lines } from '../../text/advice.ts';
+import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.ts';
+import type { MoveRecord } from './record.ts';
+import { Side } from './side.ts';
+import { askTarget } from './standing.ts';
 
 export async function openSource(engine: Engine<VhostMovePlan>): Promise<Side> {
   const { run, plan } = engine;

@@ -1,27 +1,27 @@
 // Judges whether the clients of the source will work on the target, and whether it has clients of its own.
 
-import { findAmqp10Use } from '../../amqp/amqp10.js';
-import type { ClientConnection } from '../../api/connections.js';
-import { listClientConnections, listConnections } from '../../api/connections.js';
-import { getListeners, hasStatisticsDisabled, isTcp, type Listener } from '../../api/overview.js';
-import { statisticsOff } from '../../checks/facts/missing-data.js';
-import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { changedDefinitions } from '../../checks/topology/changed-definitions.js';
+import { findAmqp10Use } from '../../amqp/amqp10.ts';
+import type { ClientConnection } from '../../api/connections.ts';
+import { listClientConnections, listConnections } from '../../api/connections.ts';
+import { getListeners, hasStatisticsDisabled, isTcp, type Listener } from '../../api/overview.ts';
+import { statisticsOff } from '../../checks/facts/missing-data.ts';
+import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import { changedDefinitions } from '../../checks/topology/changed-definitions.ts';
 import {
   clientChangesBetween,
   findAffectedClients,
   oldAddressClients,
   oldAddressesText,
-} from '../../checks/upgrade/clients.js';
-import { becomesDenied } from '../../checks/upgrade/deprecations.js';
-import { permitsAll } from '../../queues/rules/entrance.js';
-import { connectionText } from '../../runs/vhosts/connections.js';
-import { about, finding } from '../../runs/vhosts/findings.js';
-import { commandInCluster } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { type Judged, levelOfMove, liftedBy } from './definition-checks.js';
-import type { MoveSurvey } from './move-checks.js';
-import { isSessionQueue } from './mqtt-sessions.js';
+} from '../../checks/upgrade/clients.ts';
+import { becomesDenied } from '../../checks/upgrade/deprecations.ts';
+import { permitsAll } from '../../queues/rules/entrance.ts';
+import { connectionText } from '../../runs/vhosts/connections.ts';
+import { about, finding } from '../../runs/vhosts/findings.ts';
+import { commandInCluster } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { type Judged, levelOfMove, liftedBy } from './definition-checks.ts';
+import type { MoveSurvey } from './move-checks.ts';
+import { isSessionQueue } from './mqtt-sessions.ts';
 
 export async function clientVerdicts(survey: MoveSurvey): Promise<readonly Verdict[]> {
   const { options, ours, theirs } = survey;

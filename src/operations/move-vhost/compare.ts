@@ -1,25 +1,25 @@
 // Finds what the target needs to have the definitions of the source, and what it cannot get.
 
-import type { Fields } from '../../api/definitions.js';
-import type { Policy, PolicyKind } from '../../api/policies.js';
-import { type Binding, hasVoidValue } from '../../api/topology.js';
-import { tagsOf } from '../../api/users.js';
-import { canonicalJson } from '../../definitions/defined-objects.js';
-import { hasKeys, kindSpecs, policiesOf, withoutKeys } from '../../definitions/document.js';
-import { isBuiltInExchange } from '../../definitions/import-obstacles.js';
-import { isDeclarable, isOwnObject, isProviderPolicyName } from '../../definitions/own-objects.js';
-import { dropMirroring } from '../../definitions/quorum-export.js';
-import { withDefaults } from '../../queues/quorum/policies.js';
-import type { VhostPolicies } from '../../queues/rules/policy.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { bindingText } from '../../queues/rules/routes.js';
-import { lacking } from '../../runs/vhosts/bindings.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { topicPermissionNeedsExchange } from '../../versions/refusals/field-types.js';
-import { type Broker, type CheckedKind, findRefusals, type Refusal } from '../../versions/refusals/refusals.js';
-import type { Definitions } from './definitions.js';
-import { portableBinding } from './mqtt-sessions.js';
-import { compareSettings, fingerprintOf, isPolicy, settingText } from './settings.js';
+import type { Fields } from '../../api/definitions.ts';
+import type { Policy, PolicyKind } from '../../api/policies.ts';
+import { type Binding, hasVoidValue } from '../../api/topology.ts';
+import { tagsOf } from '../../api/users.ts';
+import { canonicalJson } from '../../definitions/defined-objects.ts';
+import { hasKeys, kindSpecs, policiesOf, withoutKeys } from '../../definitions/document.ts';
+import { isBuiltInExchange } from '../../definitions/import-obstacles.ts';
+import { isDeclarable, isOwnObject, isProviderPolicyName } from '../../definitions/own-objects.ts';
+import { dropMirroring } from '../../definitions/quorum-export.ts';
+import { withDefaults } from '../../queues/quorum/policies.ts';
+import type { VhostPolicies } from '../../queues/rules/policy.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { bindingText } from '../../queues/rules/routes.ts';
+import { lacking } from '../../runs/vhosts/bindings.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { topicPermissionNeedsExchange } from '../../versions/refusals/field-types.ts';
+import { type Broker, type CheckedKind, findRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
+import type { Definitions } from './definitions.ts';
+import { portableBinding } from './mqtt-sessions.ts';
+import { compareSettings, fingerprintOf, isPolicy, settingText } from './settings.ts';
 
 export type Comparison = ReturnType<typeof compareDefinitions>;
 

@@ -1,28 +1,28 @@
 // Gives one side the definitions of the other. It deletes no queue, exchange, binding or user.
 
-import { given } from '../../api/given.js';
-import { deleteUserLimit, deleteVhostLimits, listVhostLimits, putUserLimit, putVhostLimits } from '../../api/limits.js';
-import { listNodes } from '../../api/nodes.js';
-import { deleteTopicPermissions, type Permission, putTopicPermission } from '../../api/permissions.js';
-import { deletePolicy, policyBody, putPolicy } from '../../api/policies.js';
-import { type Binding, declareExchange, declareQueue, exchangeBody, queueBody } from '../../api/topology.js';
-import { existingPasswordFields, putUser, tagsOf } from '../../api/users.js';
-import { putVhost } from '../../api/vhosts.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { canonicalJson } from '../../definitions/defined-objects.js';
-import { kindSpecs } from '../../definitions/document.js';
-import { CheckFailed } from '../../errors.js';
-import { readRoutes } from '../../queues/rules/routes.js';
-import { consentTo, liftAccepted } from '../../runs/engine/consent.js';
-import { addBinding, bindAgain, lacking } from '../../runs/vhosts/bindings.js';
-import { allowedBy } from '../../runs/vhosts/findings.js';
-import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.js';
-import { grant } from '../../runs/vhosts/permissions.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Comparison } from './compare.js';
-import type { Definitions } from './definitions.js';
-import type { Setting } from './settings.js';
-import type { Side } from './side.js';
+import { given } from '../../api/given.ts';
+import { deleteUserLimit, deleteVhostLimits, listVhostLimits, putUserLimit, putVhostLimits } from '../../api/limits.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { deleteTopicPermissions, type Permission, putTopicPermission } from '../../api/permissions.ts';
+import { deletePolicy, policyBody, putPolicy } from '../../api/policies.ts';
+import { type Binding, declareExchange, declareQueue, exchangeBody, queueBody } from '../../api/topology.ts';
+import { existingPasswordFields, putUser, tagsOf } from '../../api/users.ts';
+import { putVhost } from '../../api/vhosts.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { canonicalJson } from '../../definitions/defined-objects.ts';
+import { kindSpecs } from '../../definitions/document.ts';
+import { CheckFailed } from '../../errors.ts';
+import { readRoutes } from '../../queues/rules/routes.ts';
+import { consentTo, liftAccepted } from '../../runs/engine/consent.ts';
+import { addBinding, bindAgain, lacking } from '../../runs/vhosts/bindings.ts';
+import { allowedBy } from '../../runs/vhosts/findings.ts';
+import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.ts';
+import { grant } from '../../runs/vhosts/permissions.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Comparison } from './compare.ts';
+import type { Definitions } from './definitions.ts';
+import type { Setting } from './settings.ts';
+import type { Side } from './side.ts';
 
 /** Throws CheckFailed for the first blocker that the operator has not lifted. */
 export function refuseBlockers({ engine }: Side, verdicts: readonly Verdict[]): void {

@@ -1,29 +1,29 @@
 // Judges what the target would make of the definitions. The plan shows this, and the run repeats it before each copy.
 
-import type { Permission } from '../../api/permissions.js';
-import { asRecord } from '../../api/shapes.js';
-import { tagsOf } from '../../api/users.js';
-import { joinNames } from '../../checks/finding.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import type { Override } from '../../cluster/stored-runs/run-options.js';
-import { canonicalJson } from '../../definitions/defined-objects.js';
-import { hasKeys, kindSpecs, withoutKeys } from '../../definitions/document.js';
-import { isOwnObject } from '../../definitions/own-objects.js';
-import { noLimit } from '../../queues/quorum/policies.js';
-import { permitsAll, refusedRetries } from '../../queues/rules/entrance.js';
-import { policyDefinitionOf } from '../../queues/rules/policy.js';
-import { bytesIn, lengthLimitsOf } from '../../queues/rules/room.js';
-import { bindingText } from '../../queues/rules/routes.js';
-import { grouped } from '../../runs/vhosts/bindings.js';
-import { about } from '../../runs/vhosts/findings.js';
-import { commandInCluster, commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { permissionChangeText } from '../../versions/permission-changes.js';
-import { type Comparison, isCopied } from './compare.js';
-import type { Definitions } from './definitions.js';
-import { lacksOptions } from './mqtt-sessions.js';
-import type { MoveOptions } from './options.js';
-import { isPolicy, settingText } from './settings.js';
+import type { Permission } from '../../api/permissions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { tagsOf } from '../../api/users.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
+import { canonicalJson } from '../../definitions/defined-objects.ts';
+import { hasKeys, kindSpecs, withoutKeys } from '../../definitions/document.ts';
+import { isOwnObject } from '../../definitions/own-objects.ts';
+import { noLimit } from '../../queues/quorum/policies.ts';
+import { permitsAll, refusedRetries } from '../../queues/rules/entrance.ts';
+import { policyDefinitionOf } from '../../queues/rules/policy.ts';
+import { bytesIn, lengthLimitsOf } from '../../queues/rules/room.ts';
+import { bindingText } from '../../queues/rules/routes.ts';
+import { grouped } from '../../runs/vhosts/bindings.ts';
+import { about } from '../../runs/vhosts/findings.ts';
+import { commandInCluster, commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { permissionChangeText } from '../../versions/permission-changes.ts';
+import { type Comparison, isCopied } from './compare.ts';
+import type { Definitions } from './definitions.ts';
+import { lacksOptions } from './mqtt-sessions.ts';
+import type { MoveOptions } from './options.ts';
+import { isPolicy, settingText } from './settings.ts';
 
 export interface Judged {
   readonly options: MoveOptions;

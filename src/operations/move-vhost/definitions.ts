@@ -1,26 +1,26 @@
 // Reads the definitions of a virtual host. An export would lack the temporary queues, which show what clients declare.
 
-import { allGiven, type Given, given } from '../../api/given.js';
-import { type LimitValues, listUserLimits, listVhostLimits } from '../../api/limits.js';
-import { hasReadOnlyOperatorPolicies } from '../../api/overview.js';
+import { allGiven, type Given, given } from '../../api/given.ts';
+import { type LimitValues, listUserLimits, listVhostLimits } from '../../api/limits.ts';
+import { hasReadOnlyOperatorPolicies } from '../../api/overview.ts';
 import {
   listAllPermissions,
   listVhostPermissions,
   listVhostTopicPermissions,
   type Permission,
   type TopicPermission,
-} from '../../api/permissions.js';
-import { emptyIfNotFound } from '../../api/refusals.js';
-import { type Binding, type Exchange, exchangeItems, listBindings } from '../../api/topology.js';
-import { listUsers, type User, withPasswords } from '../../api/users.js';
-import { givenVhost, listVhosts, type Vhost } from '../../api/vhosts.js';
-import { collectItems } from '../../async/items.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { isRelayUser } from '../../definitions/own-objects.js';
-import { readVhostPolicies, type VhostPolicies } from '../../queues/rules/policy.js';
-import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { MoveRecord } from './record.js';
+} from '../../api/permissions.ts';
+import { emptyIfNotFound } from '../../api/refusals.ts';
+import { type Binding, type Exchange, exchangeItems, listBindings } from '../../api/topology.ts';
+import { listUsers, type User, withPasswords } from '../../api/users.ts';
+import { givenVhost, listVhosts, type Vhost } from '../../api/vhosts.ts';
+import { collectItems } from '../../async/items.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { isRelayUser } from '../../definitions/own-objects.ts';
+import { readVhostPolicies, type VhostPolicies } from '../../queues/rules/policy.ts';
+import { type QueueFacts, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { MoveRecord } from './record.ts';
 
 export interface Definitions extends VhostPolicies {
   readonly version: string;

@@ -1,14 +1,14 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import { isFullName } from '../../config/addresses.js';
-import type { Result } from '../../format/result.js';
-import { readClusterLock } from '../../runs/lock/read-lock.js';
-import { type Action, checkOptions } from '../../runs/options/operation-flags.js';
-import { reachThroughAnyMember } from '../../runs/reach/reach-cluster.js';
-import { type OperationInput, operation, reachForAction } from '../../runs/runner/dispatch.js';
-import { isTargetError } from './both-sides.js';
-import { type VhostMoveFlags, vhostMoveOptionsOf } from './options.js';
-import { readRecords } from './record.js';
-import { moveVhostSpec, vhostMoveStates } from './spec.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { isFullName } from '../../config/addresses.ts';
+import type { Result } from '../../format/result.ts';
+import { readClusterLock } from '../../runs/lock/read-lock.ts';
+import { type Action, checkOptions } from '../../runs/options/operation-flags.ts';
+import { reachThroughAnyMember } from '../../runs/reach/reach-cluster.ts';
+import { type OperationInput, operation, reachForAction } from '../../runs/runner/dispatch.ts';
+import { isTargetError } from './both-sides.ts';
+import { type VhostMoveFlags, vhostMoveOptionsOf } from './options.ts';
+import { readRecords } from './record.ts';
+import { moveVhostSpec, vhostMoveStates } from './spec.ts';
 
 type Input = OperationInput & {
   readonly flags: VhostMoveFlags;

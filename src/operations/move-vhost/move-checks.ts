@@ -1,27 +1,27 @@
 // Judges the two clusters, and what the outage and the move do to the messages.
 
-import { reachAmqp } from '../../amqp/open.js';
-import type { ClusterNode } from '../../api/nodes.js';
-import type { Parameter } from '../../api/parameters.js';
-import { joinNames } from '../../checks/finding.js';
-import { errorBlocker, notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { belongsToLink } from '../../definitions/link-exchanges.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { duration } from '../../format/time-text.js';
-import { federatedEntrances } from '../../queues/rules/entrance.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { bytesIn } from '../../queues/rules/room.js';
-import { about, finding } from '../../runs/vhosts/findings.js';
-import { entersWithoutConnection, hostsEntering } from '../../runs/vhosts/link-uris.js';
-import { smallDisks, unfitNodes } from '../../runs/vhosts/node-room.js';
-import { commandInCluster, lines } from '../../text/advice.js';
-import { gainsFeature } from '../../versions/capabilities.js';
-import { isCopied } from './compare.js';
-import { type Judged, levelOfMove, liftedBy, withPermission } from './definition-checks.js';
-import type { MoveOptions } from './options.js';
-import type { MoveRecord } from './record.js';
-import { ownQueues } from './target-checks.js';
+import { reachAmqp } from '../../amqp/open.ts';
+import type { ClusterNode } from '../../api/nodes.ts';
+import type { Parameter } from '../../api/parameters.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { errorBlocker, notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { belongsToLink } from '../../definitions/link-exchanges.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { duration } from '../../format/time-text.ts';
+import { federatedEntrances } from '../../queues/rules/entrance.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { bytesIn } from '../../queues/rules/room.ts';
+import { about, finding } from '../../runs/vhosts/findings.ts';
+import { entersWithoutConnection, hostsEntering } from '../../runs/vhosts/link-uris.ts';
+import { smallDisks, unfitNodes } from '../../runs/vhosts/node-room.ts';
+import { commandInCluster, lines } from '../../text/advice.ts';
+import { gainsFeature } from '../../versions/capabilities.ts';
+import { isCopied } from './compare.ts';
+import { type Judged, levelOfMove, liftedBy, withPermission } from './definition-checks.ts';
+import type { MoveOptions } from './options.ts';
+import type { MoveRecord } from './record.ts';
+import { ownQueues } from './target-checks.ts';
 
 export interface SideSurvey {
   readonly cluster: Cluster;

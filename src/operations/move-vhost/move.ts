@@ -1,37 +1,37 @@
 // The steps of a move. Each can be repeated, so a resumed run takes all that lie before its point of no return again.
 
-import { fetchBroker } from '../../definitions/import-preview.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
-import { hashExchangeType } from '../../queues/shards.js';
-import { withheldIn } from '../../queues/withheld-messages.js';
-import type { ClosingWords } from '../../runs/engine/procedure.js';
-import type { MovedMessages } from '../../runs/records/event.js';
-import { loadFlowNotes, saveFlowNotes } from '../../runs/steps/application-notes.js';
-import { demandOneSide } from '../../runs/steps/one-side.js';
-import { runHook } from '../../runs/steps/run-hook.js';
-import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
-import { refuseAutoDeleteLoss } from '../../runs/vhosts/auto-delete-queues.js';
-import { demandWholeVhost } from '../../runs/vhosts/half-created.js';
-import { borrowPermissions } from '../../runs/vhosts/permissions.js';
-import { commandInCluster, lines } from '../../text/advice.js';
-import type { Broker } from '../../versions/refusals/refusals.js';
-import { checkArrival, expectedCounts } from './arrival.js';
-import { faultOf } from './both-sides.js';
-import { compareDefinitions, isMoved } from './compare.js';
-import { copyAccess, copyPolicies, copyQueues, copyRings, copyTopology, copyVhost, refuseBlockers } from './copy.js';
-import { definitionVerdicts } from './definition-checks.js';
-import { type Definitions, readDefinitions, withRecord } from './definitions.js';
-import { leftoverVerdicts } from './move-checks.js';
-import { type MoveOptions, moveOptionsOf } from './options.js';
-import { isStillClosed } from './record.js';
-import { moveCommand, type Side } from './side.js';
-import { noteRehearsal, noteServed } from './standing.js';
-import { targetVerdicts } from './target-checks.js';
-import { duplicatesText, nextSteps, stayingText } from './texts.js';
-import { type Count, countQueues, keepLeases, silenceOf, Transfer } from './transfer.js';
-import { WithheldWatch } from './withheld.js';
+import { fetchBroker } from '../../definitions/import-preview.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { duration } from '../../format/time-text.ts';
+import { hashExchangeType } from '../../queues/shards.ts';
+import { withheldIn } from '../../queues/withheld-messages.ts';
+import type { ClosingWords } from '../../runs/engine/procedure.ts';
+import type { MovedMessages } from '../../runs/records/event.ts';
+import { loadFlowNotes, saveFlowNotes } from '../../runs/steps/application-notes.ts';
+import { demandOneSide } from '../../runs/steps/one-side.ts';
+import { runHook } from '../../runs/steps/run-hook.ts';
+import { noteFlows, noteStop } from '../../runs/steps/watch-flows.ts';
+import { refuseAutoDeleteLoss } from '../../runs/vhosts/auto-delete-queues.ts';
+import { demandWholeVhost } from '../../runs/vhosts/half-created.ts';
+import { borrowPermissions } from '../../runs/vhosts/permissions.ts';
+import { commandInCluster, lines } from '../../text/advice.ts';
+import type { Broker } from '../../versions/refusals/refusals.ts';
+import { checkArrival, expectedCounts } from './arrival.ts';
+import { faultOf } from './both-sides.ts';
+import { compareDefinitions, isMoved } from './compare.ts';
+import { copyAccess, copyPolicies, copyQueues, copyRings, copyTopology, copyVhost, refuseBlockers } from './copy.ts';
+import { definitionVerdicts } from './definition-checks.ts';
+import { type Definitions, readDefinitions, withRecord } from './definitions.ts';
+import { leftoverVerdicts } from './move-checks.ts';
+import { type MoveOptions, moveOptionsOf } from './options.ts';
+import { isStillClosed } from './record.ts';
+import { moveCommand, type Side } from './side.ts';
+import { noteRehearsal, noteServed } from './standing.ts';
+import { targetVerdicts } from './target-checks.ts';
+import { duplicatesText, nextSteps, stayingText } from './texts.ts';
+import { type Count, countQueues, keepLeases, silenceOf, Transfer } from './transfer.ts';
+import { WithheldWatch } from './withheld.ts';
 
 export class Move {
   readonly #options: MoveOptions;
@@ -45,12 +45,15 @@ export class Move {
   /** Ends the renewal of the leases of the queues that only the target has. */
   #stopRenewingOwn: (() => Promise<void>) | undefined;
 
-  constructor(
-    readonly source: Side,
-    readonly target: Side,
-    /** Told what the operator must know from then on. */
-    readonly onOpen: (words: string) => void,
-  ) {
+  readonly source: Side;
+  readonly target: Side;
+  /** Told what the operator must know from then on. */
+  readonly onOpen: (words: string) => void;
+
+  constructor(source: Side, target: Side, onOpen: (words: string) => void) {
+    this.source = source;
+    this.target = target;
+    this.onOpen = onOpen;
     this.#options = moveOptionsOf(source.engine.plan.options);
     this.#broker = { version: target.version };
     this.#isResumed = source.record.counted !== undefined;

@@ -2,8 +2,8 @@
 // it omits them, and the plugin crashes on such a copy. Later it changes their types, so no client could unsubscribe.
 // To a binding without arguments, the plugin adds the default options itself.
 
-import { asRecord } from '../../api/shapes.js';
-import type { Binding } from '../../api/topology.js';
+import { asRecord } from '../../api/shapes.ts';
+import type { Binding } from '../../api/topology.ts';
 
 export const isSessionQueue = (name: unknown): boolean => String(name).startsWith('mqtt-subscription-');
 

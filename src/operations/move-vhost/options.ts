@@ -1,8 +1,8 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { Defect, UsageError } from '../../errors.js';
-import { definedFields, type OperationFlags, runOptionsOf, switchHookOf } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { Defect, UsageError } from '../../errors.ts';
+import { definedFields, type OperationFlags, runOptionsOf, switchHookOf } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 
 export interface MoveOptions {
   readonly vhost: string;

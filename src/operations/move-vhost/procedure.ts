@@ -1,18 +1,18 @@
-import { asUnknown, CheckFailed, CliError, Locked } from '../../errors.js';
-import { duration } from '../../format/time-text.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { watchFlows } from '../../runs/steps/watch-flows.js';
-import { commandInCluster, commandToType, lines } from '../../text/advice.js';
-import { abortMove, planAbort } from './abort.js';
-import { openSource, withTarget } from './both-sides.js';
-import { Move } from './move.js';
-import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
-import { planMove } from './plan.js';
-import type { Side } from './side.js';
-import { askTarget, hasFinished, openAsBefore } from './standing.js';
-import { closedVhosts, progressOf } from './status.js';
+import { asUnknown, CheckFailed, CliError, Locked } from '../../errors.ts';
+import { duration } from '../../format/time-text.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import type { ClosingWords, ClusterProcedure } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { watchFlows } from '../../runs/steps/watch-flows.ts';
+import { commandInCluster, commandToType, lines } from '../../text/advice.ts';
+import { abortMove, planAbort } from './abort.ts';
+import { openSource, withTarget } from './both-sides.ts';
+import { Move } from './move.ts';
+import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.ts';
+import { planMove } from './plan.ts';
+import type { Side } from './side.ts';
+import { askTarget, hasFinished, openAsBefore } from './standing.ts';
+import { closedVhosts, progressOf } from './status.ts';
 
 /** Moves a virtual host to another cluster. Each message is in the source, in the target or in both, and at most one serves. */
 export const moveVhost = (openCluster: OpenCluster): ClusterProcedure<VhostMovePlan> => ({

@@ -1,17 +1,17 @@
-import { toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { vhostMovesParameter } from '../../cluster/stored-runs/lock-record.js';
+import { toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import { vhostMovesParameter } from '../../cluster/stored-runs/lock-record.ts';
 import {
   packedBytes,
   parameterLimitBytes,
   parameterLimitText,
   someCount,
-} from '../../cluster/stored-runs/packed-records.js';
-import { counted } from '../../format/prose.js';
-import { finding } from '../../runs/vhosts/findings.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Definitions } from './definitions.js';
-import type { MoveSurvey, SideSurvey } from './move-checks.js';
-import { readRecords } from './record.js';
+} from '../../cluster/stored-runs/packed-records.ts';
+import { counted } from '../../format/prose.ts';
+import { finding } from '../../runs/vhosts/findings.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Definitions } from './definitions.ts';
+import type { MoveSurvey, SideSurvey } from './move-checks.ts';
+import { readRecords } from './record.ts';
 
 /** Blocks a move whose record a cluster would refuse. Most of it is stored after the clients were disconnected. */
 export async function recordSizeVerdicts(survey: MoveSurvey): Promise<readonly Verdict[]> {

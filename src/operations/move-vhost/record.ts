@@ -1,13 +1,13 @@
-import { printJson } from '../../api/json.js';
-import { connectionLimit } from '../../api/limits.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
-import { vhostMovesParameter } from '../../cluster/stored-runs/lock-record.js';
-import { putRecord } from '../../cluster/stored-runs/packed-records.js';
-import { parseVhostMoves, type VhostMove } from '../../cluster/stored-runs/vhost-moves.js';
-import type { MovedMessages } from '../../runs/records/event.js';
-import type { ExpectedCount } from '../../runs/vhosts/compare-counts.js';
-import type { AccessRecord } from '../../runs/vhosts/vhost-run.js';
+import { printJson } from '../../api/json.ts';
+import { connectionLimit } from '../../api/limits.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.ts';
+import { vhostMovesParameter } from '../../cluster/stored-runs/lock-record.ts';
+import { putRecord } from '../../cluster/stored-runs/packed-records.ts';
+import { parseVhostMoves, type VhostMove } from '../../cluster/stored-runs/vhost-moves.ts';
+import type { MovedMessages } from '../../runs/records/event.ts';
+import type { ExpectedCount } from '../../runs/vhosts/compare-counts.ts';
+import type { AccessRecord } from '../../runs/vhosts/vhost-run.ts';
 
 /** One cluster's part of a move. It is stored before each change that it describes, and holds no secrets. */
 export interface MoveRecord extends VhostMove, AccessRecord {

@@ -1,22 +1,22 @@
 // Passes the messages of one queue from one cluster to the other. Each is acknowledged only after its confirm.
 
-import { withoutDeliveryCounts, withoutHeaders } from '../../amqp/added-headers.js';
-import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.js';
-import { Confirms } from '../../amqp/confirms.js';
-import { countQueue } from '../../amqp/count-queue.js';
-import { LoadBudget } from '../../amqp/load-budget.js';
-import { MemoryGuard } from '../../amqp/memory-guard.js';
-import { QueueReader } from '../../amqp/read-queue.js';
-import type { AmqpSession, Delivery } from '../../amqp/session.js';
-import { fitsDefaultExchange } from '../../amqp/way-in.js';
-import { type Acceptance, asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.js';
-import { shownName } from '../../format/visible.js';
-import { openEntrance } from '../../queues/rules/entrance.js';
-import { type QueueFacts, readReadySample } from '../../queues/rules/queue-facts.js';
-import { hasLimit } from '../../queues/rules/room.js';
-import { isAccepted } from '../../runs/engine/consent.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Side } from './side.js';
+import { withoutDeliveryCounts, withoutHeaders } from '../../amqp/added-headers.ts';
+import { amqp10Losses, convertsAmqp10, isFromAmqp10 } from '../../amqp/amqp10.ts';
+import { Confirms } from '../../amqp/confirms.ts';
+import { countQueue } from '../../amqp/count-queue.ts';
+import { LoadBudget } from '../../amqp/load-budget.ts';
+import { MemoryGuard } from '../../amqp/memory-guard.ts';
+import { QueueReader } from '../../amqp/read-queue.ts';
+import type { AmqpSession, Delivery } from '../../amqp/session.ts';
+import { fitsDefaultExchange } from '../../amqp/way-in.ts';
+import { type Acceptance, asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.ts';
+import { shownName } from '../../format/visible.ts';
+import { openEntrance } from '../../queues/rules/entrance.ts';
+import { type QueueFacts, readReadySample } from '../../queues/rules/queue-facts.ts';
+import { hasLimit } from '../../queues/rules/room.ts';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Side } from './side.ts';
 
 /** A queue in one cluster, and the connection that serves it. */
 export interface End {

@@ -2,12 +2,12 @@
 // handed over, so the way back can tell what was removed since from what the cluster has of its own.
 
 import { createHash } from 'node:crypto';
-import type { PolicyKind } from '../../api/policies.js';
-import { canonicalJson } from '../../definitions/defined-objects.js';
-import { isProviderPolicyName } from '../../definitions/own-objects.js';
-import { withDefaults } from '../../queues/quorum/policies.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Definitions } from './definitions.js';
+import type { PolicyKind } from '../../api/policies.ts';
+import { canonicalJson } from '../../definitions/defined-objects.ts';
+import { isProviderPolicyName } from '../../definitions/own-objects.ts';
+import { withDefaults } from '../../queues/quorum/policies.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Definitions } from './definitions.ts';
 
 export interface Setting {
   readonly kind: PolicyKind | 'limit' | 'user-limit' | 'topic-permission';

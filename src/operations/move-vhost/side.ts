@@ -1,25 +1,25 @@
 import { randomBytes } from 'node:crypto';
-import { openAmqp } from '../../amqp/open.js';
-import type { AmqpSession } from '../../amqp/session.js';
-import { connectionLimit, listVhostLimits, setConnectionLimit } from '../../api/limits.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listVhostPermissions, putPermission } from '../../api/permissions.js';
-import { isFound } from '../../api/refusals.js';
-import { deleteUser, listUsers, putUser, whoAmI } from '../../api/users.js';
-import { onAbort } from '../../async/on-abort.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { openingCommand } from '../../cluster/stored-runs/vhost-moves.js';
-import { isRelayUser, relayPrefix, relayTag } from '../../definitions/own-objects.js';
-import { hashPassword } from '../../definitions/password-hash.js';
-import { CheckFailed, NotPermitted } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { StateWork } from '../../runs/engine/state-work.js';
-import { followMajority } from '../../runs/reach/majority-side.js';
-import { disconnect } from '../../runs/vhosts/connections.js';
-import { removePermissions, restorePermissions, returnPermissions, saveAccess } from '../../runs/vhosts/permissions.js';
-import type { VhostRun } from '../../runs/vhosts/vhost-run.js';
-import { commandInCluster, lines } from '../../text/advice.js';
-import { isStillClosed, type MoveRecord, readRecords, writeRecords } from './record.js';
+import { openAmqp } from '../../amqp/open.ts';
+import type { AmqpSession } from '../../amqp/session.ts';
+import { connectionLimit, listVhostLimits, setConnectionLimit } from '../../api/limits.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listVhostPermissions, putPermission } from '../../api/permissions.ts';
+import { isFound } from '../../api/refusals.ts';
+import { deleteUser, listUsers, putUser, whoAmI } from '../../api/users.ts';
+import { onAbort } from '../../async/on-abort.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { openingCommand } from '../../cluster/stored-runs/vhost-moves.ts';
+import { isRelayUser, relayPrefix, relayTag } from '../../definitions/own-objects.ts';
+import { hashPassword } from '../../definitions/password-hash.ts';
+import { CheckFailed, NotPermitted } from '../../errors.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { StateWork } from '../../runs/engine/state-work.ts';
+import { followMajority } from '../../runs/reach/majority-side.ts';
+import { disconnect } from '../../runs/vhosts/connections.ts';
+import { removePermissions, restorePermissions, returnPermissions, saveAccess } from '../../runs/vhosts/permissions.ts';
+import type { VhostRun } from '../../runs/vhosts/vhost-run.ts';
+import { commandInCluster, lines } from '../../text/advice.ts';
+import { isStillClosed, type MoveRecord, readRecords, writeRecords } from './record.ts';
 
 /** So many queues move at a time, each over its own connection to either cluster. */
 export const lanes = 4;
@@ -61,15 +61,24 @@ export class Side extends StateWork implements VhostRun {
     return new Side(engine, position, record, false, rabbitmq, user);
   }
 
+  public record: MoveRecord;
+  public isStored: boolean;
+  readonly version: string;
+  readonly user: string;
+
   private constructor(
     engine: Engine,
     position: StateWork['position'] | undefined,
-    public record: MoveRecord,
-    public isStored: boolean,
-    readonly version: string,
-    readonly user: string,
+    record: MoveRecord,
+    isStored: boolean,
+    version: string,
+    user: string,
   ) {
     super(engine, position);
+    this.record = record;
+    this.isStored = isStored;
+    this.version = version;
+    this.user = user;
     this.cluster = engine.cluster;
     this.api = engine.cluster.api;
     this.vhost = record.vhost;

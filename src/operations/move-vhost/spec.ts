@@ -1,10 +1,10 @@
-import { allowing, type DeclaredOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
-import { type OpenCluster, type VhostMoveFlags, type VhostMovePlan, vhostMoveOptionsOf } from './options.js';
-import { moveVhost } from './procedure.js';
-import { vhostMoveTexts } from './texts.js';
+import { allowing, type DeclaredOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
+import { type OpenCluster, type VhostMoveFlags, type VhostMovePlan, vhostMoveOptionsOf } from './options.ts';
+import { moveVhost } from './procedure.ts';
+import { vhostMoveTexts } from './texts.ts';
 
 export const vhostMoveStates = [
   'copy-definitions',

@@ -1,23 +1,23 @@
 // Finds out whether the target serves: before the run, and when the record of the source may be outdated.
 
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { connectionLimit } from '../../api/limits.js';
-import { deletePermission, listVhostPermissions, type Permission } from '../../api/permissions.js';
-import { emptyIfNotFound, isFound } from '../../api/refusals.js';
-import { tagsOf } from '../../api/users.js';
-import { getVhost } from '../../api/vhosts.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { isRelayUser } from '../../definitions/own-objects.js';
-import { asUnknown } from '../../errors.js';
-import { countMessages, totalMessages } from '../../queues/message-counts.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { followMajority } from '../../runs/reach/majority-side.js';
-import { connectionsIn } from '../../runs/vhosts/connections.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { readDefinitions } from './definitions.js';
-import type { OpenCluster } from './options.js';
-import { type MoveRecord, readRecords } from './record.js';
-import type { Side } from './side.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { connectionLimit } from '../../api/limits.ts';
+import { deletePermission, listVhostPermissions, type Permission } from '../../api/permissions.ts';
+import { emptyIfNotFound, isFound } from '../../api/refusals.ts';
+import { tagsOf } from '../../api/users.ts';
+import { getVhost } from '../../api/vhosts.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import { isRelayUser } from '../../definitions/own-objects.ts';
+import { asUnknown } from '../../errors.ts';
+import { countMessages, totalMessages } from '../../queues/message-counts.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { followMajority } from '../../runs/reach/majority-side.ts';
+import { connectionsIn } from '../../runs/vhosts/connections.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { readDefinitions } from './definitions.ts';
+import type { OpenCluster } from './options.ts';
+import { type MoveRecord, readRecords } from './record.ts';
+import type { Side } from './side.ts';
 
 /**
  * Records once whether the target serves applications of its own. The copy of a rehearsal does not count. Call it

@@ -1,12 +1,12 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { whyClosed } from '../../cluster/stored-runs/vhost-moves.js';
-import { asUnknown } from '../../errors.js';
-import { countMessages, messagesText, totalMessages } from '../../queues/message-counts.js';
-import type { RunProgress } from '../../runs/engine/procedure.js';
-import { commandInCluster } from '../../text/advice.js';
-import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.js';
-import { isStillClosed, readRecords } from './record.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import { whyClosed } from '../../cluster/stored-runs/vhost-moves.ts';
+import { asUnknown } from '../../errors.ts';
+import { countMessages, messagesText, totalMessages } from '../../queues/message-counts.ts';
+import type { RunProgress } from '../../runs/engine/procedure.ts';
+import { commandInCluster } from '../../text/advice.ts';
+import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.ts';
+import { isStillClosed, readRecords } from './record.ts';
 
 /** Describes both sides, also on the target, and if the other cluster is gone. */
 export async function progressOf(

@@ -1,22 +1,22 @@
 // Judges what the copy does to the objects that the target has already, which may be another application's.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Binding } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
-import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { canonicalJson } from '../../definitions/defined-objects.js';
-import { kindSpecs } from '../../definitions/document.js';
-import { isOwnObject } from '../../definitions/own-objects.js';
-import { judgePolicyWrites } from '../../definitions/policy-losses.js';
-import { keysFor, winningPolicies } from '../../queues/policies.js';
-import type { VhostPolicies } from '../../queues/rules/policy.js';
-import { alternateOf, bindingText, type Routes, reachedQueues } from '../../queues/rules/routes.js';
-import { grouped } from '../../runs/vhosts/bindings.js';
-import { about } from '../../runs/vhosts/findings.js';
-import { commandInCluster } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { isAdministrator, type Judged, liftedBy } from './definition-checks.js';
-import { isPolicy, settingText } from './settings.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Binding } from '../../api/topology.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import { canonicalJson } from '../../definitions/defined-objects.ts';
+import { kindSpecs } from '../../definitions/document.ts';
+import { isOwnObject } from '../../definitions/own-objects.ts';
+import { judgePolicyWrites } from '../../definitions/policy-losses.ts';
+import { keysFor, winningPolicies } from '../../queues/policies.ts';
+import type { VhostPolicies } from '../../queues/rules/policy.ts';
+import { alternateOf, bindingText, type Routes, reachedQueues } from '../../queues/rules/routes.ts';
+import { grouped } from '../../runs/vhosts/bindings.ts';
+import { about } from '../../runs/vhosts/findings.ts';
+import { commandInCluster } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { isAdministrator, type Judged, liftedBy } from './definition-checks.ts';
+import { isPolicy, settingText } from './settings.ts';
 
 /**
  * Blocks a rehearsal too, which writes the same. A run borrows permissions and creates the virtual host before it

@@ -1,6 +1,6 @@
-import { counted } from '../../format/prose.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
-import { moveOptionsOf, type VhostMovePlan } from './options.js';
+import { counted } from '../../format/prose.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
+import { moveOptionsOf, type VhostMovePlan } from './options.ts';
 
 export const vhostMoveTexts: RunTexts<VhostMovePlan> = {
   course(options, { vhostMove }) {

@@ -1,25 +1,25 @@
 // Moves the messages of all queues from one side to the other, in rounds: a message that expires can enter a queue
 // that is already empty.
 
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { joinNames } from '../../checks/finding.js';
-import { readMemberView } from '../../cluster/member-states.js';
-import { asUnknown, CheckFailed, type CliError, NotFound, TimedOut, Unavailable } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { type QueueFacts, type QueuesByName, readQueueFacts } from '../../queues/rules/queue-facts.js';
-import { hasLimit } from '../../queues/rules/room.js';
-import { isServing } from '../../queues/shards.js';
-import { hasSingleConsumer } from '../../queues/single-consumer.js';
-import { withheldIn } from '../../queues/withheld-messages.js';
-import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { isOfMajority } from '../../runs/reach/majority-side.js';
-import { borrowPermissions } from '../../runs/vhosts/permissions.js';
-import { commandInCluster } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { keptIn } from './record.js';
-import { relayQueue, whileHolding } from './relay-queue.js';
-import { lanes, type Side } from './side.js';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { readMemberView } from '../../cluster/member-states.ts';
+import { asUnknown, CheckFailed, type CliError, NotFound, TimedOut, Unavailable } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import { type QueueFacts, type QueuesByName, readQueueFacts } from '../../queues/rules/queue-facts.ts';
+import { hasLimit } from '../../queues/rules/room.ts';
+import { isServing } from '../../queues/shards.ts';
+import { hasSingleConsumer } from '../../queues/single-consumer.ts';
+import { withheldIn } from '../../queues/withheld-messages.ts';
+import { type PollAnswer, withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { isOfMajority } from '../../runs/reach/majority-side.ts';
+import { borrowPermissions } from '../../runs/vhosts/permissions.ts';
+import { commandInCluster } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { keptIn } from './record.ts';
+import { relayQueue, whileHolding } from './relay-queue.ts';
+import { lanes, type Side } from './side.ts';
 
 export interface Count {
   readonly queue: QueueFacts;
@@ -83,11 +83,15 @@ export class Transfer {
   /** Each failure returns a batch, which can duplicate messages, and counts against a delivery limit. */
   failures = 0;
 
-  constructor(
-    readonly from: Side,
-    readonly to: Side,
-    readonly steps: TransferSteps,
-  ) {}
+  readonly from: Side;
+  readonly to: Side;
+  readonly steps: TransferSteps;
+
+  constructor(from: Side, to: Side, steps: TransferSteps) {
+    this.from = from;
+    this.to = to;
+    this.steps = steps;
+  }
 
   get total(): number {
     return [...this.moved.values()].reduce((sum, messages) => sum + messages, 0);

@@ -1,20 +1,20 @@
 // The messages that a queue of the source does not deliver, such as delayed ones. They would stay behind.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { systemClock } from '../../async/clock.js';
-import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { judgeHeld } from '../../checks/queue-health/held-messages.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import type { QueueFacts } from '../../queues/rules/queue-facts.js';
-import { findWithheld, type Withheld } from '../../queues/withheld-messages.js';
-import { isLifted } from '../../runs/engine/consent.js';
-import { finding } from '../../runs/vhosts/findings.js';
-import { isDueSoon, isDueWithin, withheldBlockers, withheldList } from '../../runs/vhosts/withheld-findings.js';
-import { commandInCluster, lines } from '../../text/advice.js';
-import { refuseBlockers } from './copy.js';
-import { levelOfMove } from './definition-checks.js';
-import type { MoveOptions } from './options.js';
-import type { Side } from './side.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { systemClock } from '../../async/clock.ts';
+import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import { judgeHeld } from '../../checks/queue-health/held-messages.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
+import { findWithheld, type Withheld } from '../../queues/withheld-messages.ts';
+import { isLifted } from '../../runs/engine/consent.ts';
+import { finding } from '../../runs/vhosts/findings.ts';
+import { isDueSoon, isDueWithin, withheldBlockers, withheldList } from '../../runs/vhosts/withheld-findings.ts';
+import { commandInCluster, lines } from '../../text/advice.ts';
+import { refuseBlockers } from './copy.ts';
+import { levelOfMove } from './definition-checks.ts';
+import type { MoveOptions } from './options.ts';
+import type { Side } from './side.ts';
 
 const override = 'withheld-messages';
 
@@ -62,10 +62,13 @@ export class WithheldWatch {
   #staying: readonly Withheld[] = [];
   #seenAt: number | undefined;
 
-  constructor(
-    readonly source: Side,
-    readonly options: MoveOptions,
-  ) {}
+  readonly source: Side;
+  readonly options: MoveOptions;
+
+  constructor(source: Side, options: MoveOptions) {
+    this.source = source;
+    this.options = options;
+  }
 
   /**
    * Names the queues whose withheld messages the operator leaves behind, or gives a reason to wait. Messages that are

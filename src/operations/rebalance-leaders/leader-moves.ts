@@ -1,5 +1,5 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { type listQueueRecords, listQueues, type Queue } from '../../api/queues.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { type listQueueRecords, listQueues, type Queue } from '../../api/queues.ts';
 
 /** A queue or stream that has replicas, and where they are. */
 export interface QueueWithLeader {

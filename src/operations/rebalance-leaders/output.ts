@@ -1,7 +1,7 @@
-import { counted } from '../../format/prose.js';
-import { visible } from '../../format/visible.js';
-import { andMore, joinFirst } from '../../text/first-few.js';
-import { type LeaderMove, leadersByNode, type MovePrediction, type QueueWithLeader } from './leader-moves.js';
+import { counted } from '../../format/prose.ts';
+import { visible } from '../../format/visible.ts';
+import { andMore, joinFirst } from '../../text/first-few.ts';
+import { type LeaderMove, leadersByNode, type MovePrediction, type QueueWithLeader } from './leader-moves.ts';
 
 /** The current leaders and the moves that the server is expected to make. */
 export interface RebalancePreview extends MovePrediction {

@@ -1,22 +1,22 @@
-import { printJson } from '../../api/json.js';
-import { listQueueRecords, rebalanceLeaders } from '../../api/queues.js';
-import { type Clock, systemClock } from '../../async/clock.js';
-import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.js';
-import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
-import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
-import { findDeadLetterBlocker } from '../../checks/preflight/dead-letters.js';
-import { queueKey } from '../../checks/survey/queue-copies.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { toolWords } from '../../cluster/tool-words.js';
-import { CheckFailed, TimedOut, UsageError } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import type { Result } from '../../format/result.js';
-import { visibleJson, visibleLines } from '../../format/visible.js';
-import { waitUntil } from '../../runs/engine/wait-until.js';
-import { readClusterLock } from '../../runs/lock/read-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
+import { printJson } from '../../api/json.ts';
+import { listQueueRecords, rebalanceLeaders } from '../../api/queues.ts';
+import { type Clock, systemClock } from '../../async/clock.ts';
+import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-data.ts';
+import { askNodeToolOrThrow } from '../../checks/facts/node-queries.ts';
+import { drainedNodes, viewFrom } from '../../checks/facts/views.ts';
+import { findDeadLetterBlocker } from '../../checks/preflight/dead-letters.ts';
+import { queueKey } from '../../checks/survey/queue-copies.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { toolWords } from '../../cluster/tool-words.ts';
+import { CheckFailed, TimedOut, UsageError } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import type { Result } from '../../format/result.ts';
+import { visibleJson, visibleLines } from '../../format/visible.ts';
+import { waitUntil } from '../../runs/engine/wait-until.ts';
+import { readClusterLock } from '../../runs/lock/read-lock.ts';
+import { lockedBy } from '../../runs/lock/run-lock.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
 import {
   leadersByNode,
   listQueueLeaders,
@@ -24,7 +24,7 @@ import {
   predictMoves,
   type QueueWithLeader,
   type RebalanceFilter,
-} from './leader-moves.js';
+} from './leader-moves.ts';
 import {
   describeQueues,
   moveJson,
@@ -33,7 +33,7 @@ import {
   queueJson,
   type RebalanceOutcome,
   type RebalancePreview,
-} from './output.js';
+} from './output.ts';
 
 /** The input of the `rebalance-leaders` command. */
 export interface RebalanceCommandInput {

@@ -1,12 +1,12 @@
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
-import { oneNode } from '../../runs/options/node-arguments.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
-import { removeNode } from './procedure.js';
-import { removalTexts } from './texts.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.ts';
+import { oneNode } from '../../runs/options/node-arguments.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.ts';
+import { removeNode } from './procedure.ts';
+import { removalTexts } from './texts.ts';
 
 export const removeNodeSpec: NodeOperationSpec = {
   kind: 'remove-node',

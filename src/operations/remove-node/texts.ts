@@ -1,5 +1,5 @@
-import { leavingNodeText } from '../../runs/progress/membership-text.js';
-import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
+import { leavingNodeText } from '../../runs/progress/membership-text.ts';
+import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.ts';
 
 export const removalTexts: RunTexts = {
   subject: nodeNames,

@@ -1,7 +1,7 @@
-import { backlogOf } from '../../checks/preflight/backlog.js';
-import type { Check } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
+import { backlogOf } from '../../checks/preflight/backlog.ts';
+import type { Check } from '../../checks/preflight/verdict.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 
 /** Blocks if the stop of the node would delete waiting messages. A node that answers nothing must still be repaired. */
 export const brokenNodeBacklog =

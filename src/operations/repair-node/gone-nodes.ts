@@ -1,12 +1,12 @@
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { collectFacts } from '../../diagnosis/collect-facts.js';
-import { hasBroker, type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.js';
-import { compareData } from '../../diagnosis/sides.js';
-import { brokerUnit } from '../../machines/broker/broker-service.js';
-import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
-import { runStage } from './stand-alone.js';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { collectFacts } from '../../diagnosis/collect-facts.ts';
+import { hasBroker, type NodeFacts, ownMembers, runs } from '../../diagnosis/facts.ts';
+import { compareData } from '../../diagnosis/sides.ts';
+import { brokerUnit } from '../../machines/broker/broker-service.ts';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import { runStage } from './stand-alone.ts';
 
 /** Looks for the lost nodes from this machine and, if its runtime answers, from the survivor. Changes nothing. */
 export async function checkGone(cluster: Cluster, { name, node }: QueryableMember, gone: readonly string[]) {

@@ -1,7 +1,7 @@
-import { clusterParameters, isDeadHere, isStoppedByRun } from '../../cluster/stored-runs/lock-record.js';
-import { stopsCluster } from '../../cluster/stored-runs/run-kind.js';
-import { lockIn } from '../../runs/lock/lock-kind.js';
-import type { RepairRunOptions } from './options.js';
+import { clusterParameters, isDeadHere, isStoppedByRun } from '../../cluster/stored-runs/lock-record.ts';
+import { stopsCluster } from '../../cluster/stored-runs/run-kind.ts';
+import { lockIn } from '../../runs/lock/lock-kind.ts';
+import type { RepairRunOptions } from './options.ts';
 
 /** A paused run may be unable to go on or back until a node is repaired, so the repair borrows its lock. */
 export const repairLock = lockIn(clusterParameters, (held, { nodes: [name = ''] = [], repair }: RepairRunOptions) => {

@@ -1,15 +1,15 @@
 import { posix } from 'node:path';
-import { queueName } from '../../checks/finding.js';
-import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
-import type { NodeContext } from '../../runs/engine/node-turn.js';
-import { runCtlOrThrow } from '../../runs/steps/node-tool.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner, runAsRabbitmq, runAsRoot } from '../../ssh/sudo.js';
-import { quoteWord } from '../../text/quote.js';
-import type { RepairPlan } from './options.js';
+import { queueName } from '../../checks/finding.ts';
+import { isReplicated, type QueueCopies } from '../../checks/survey/queue-copies.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import { runAsKeeper } from '../../machines/broker/broker-scripts.ts';
+import type { NodeContext } from '../../runs/engine/node-turn.ts';
+import { runCtlOrThrow } from '../../runs/steps/node-tool.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner, runAsRabbitmq, runAsRoot } from '../../ssh/sudo.ts';
+import { quoteWord } from '../../text/quote.ts';
+import type { RepairPlan } from './options.ts';
 
 /** A node's data directory, read while the node runs or not. */
 export interface DataContents {

@@ -1,6 +1,6 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { Remedy } from '../../diagnosis/incident.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { Remedy } from '../../diagnosis/incident.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 
 export interface RepairRunOptions extends RunOptions {
   /** Absent if the node needs no repair. */

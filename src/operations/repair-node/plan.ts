@@ -1,19 +1,19 @@
 import { posix } from 'node:path';
-import { listNodes } from '../../api/nodes.js';
-import { joinNames, queueSubjects } from '../../checks/finding.js';
-import { isStreamCoordinator, listRepairable } from '../../checks/inventory/ask-node.js';
-import { membership } from '../../checks/preflight/cluster-health.js';
-import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
-import { leavingNodeChecks } from '../../checks/preflight/leaving-node.js';
-import { brokerFindings, reach } from '../../checks/preflight/reach.js';
+import { listNodes } from '../../api/nodes.ts';
+import { joinNames, queueSubjects } from '../../checks/finding.ts';
+import { isStreamCoordinator, listRepairable } from '../../checks/inventory/ask-node.ts';
+import { membership } from '../../checks/preflight/cluster-health.ts';
+import { joiningNodeChecks } from '../../checks/preflight/joining-node.ts';
+import { leavingNodeChecks } from '../../checks/preflight/leaving-node.ts';
+import { brokerFindings, reach } from '../../checks/preflight/reach.ts';
 import {
   type Check,
   missingDataBlockers,
   type RunFinding,
   toVerdicts,
   uncheckedBlocker,
-} from '../../checks/preflight/verdict.js';
-import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.js';
+} from '../../checks/preflight/verdict.ts';
+import { type LeavingNode, surveyJoiningNodes, surveyLeavingNode } from '../../checks/survey/joining-and-leaving.ts';
 import {
   copiesIn,
   isOnlyOn,
@@ -22,28 +22,28 @@ import {
   type QueueCopies,
   queueKey,
   queueTitle,
-} from '../../checks/survey/queue-copies.js';
-import type { Survey } from '../../checks/survey/survey.js';
-import { takeSurvey } from '../../checks/survey/take-survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { withOwnExport } from '../../cluster/export-fallback.js';
-import { runParameters } from '../../cluster/stored-runs/lock-record.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import { compareDefinitions, objectText } from '../../definitions/differences.js';
-import { fetchDefinitions } from '../../definitions/read-definitions.js';
-import { Defect } from '../../errors.js';
-import { isDown } from '../../machines/broker/broker-service.js';
-import type { PlanResult } from '../../runs/engine/procedure.js';
-import { withoutNodes } from '../../runs/membership/agreement.js';
-import { preflight } from '../../runs/planning/preflight.js';
-import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.js';
-import { type NodePlan, type Plan, withoutPackages } from '../../runs/records/plan.js';
-import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
-import { megabytes } from '../../text/quantities.js';
-import { quoteWord } from '../../text/quote.js';
-import { withoutLostQueues } from '../remove-node/procedure.js';
-import { brokenNodeBacklog } from './backlog.js';
-import { cookieOfContainer, fitToContainer } from './in-container.js';
+} from '../../checks/survey/queue-copies.ts';
+import type { Survey } from '../../checks/survey/survey.ts';
+import { takeSurvey } from '../../checks/survey/take-survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { withOwnExport } from '../../cluster/export-fallback.ts';
+import { runParameters } from '../../cluster/stored-runs/lock-record.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import { compareDefinitions, objectText } from '../../definitions/differences.ts';
+import { fetchDefinitions } from '../../definitions/read-definitions.ts';
+import { Defect } from '../../errors.ts';
+import { isDown } from '../../machines/broker/broker-service.ts';
+import type { PlanResult } from '../../runs/engine/procedure.ts';
+import { withoutNodes } from '../../runs/membership/agreement.ts';
+import { preflight } from '../../runs/planning/preflight.ts';
+import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.ts';
+import { type NodePlan, type Plan, withoutPackages } from '../../runs/records/plan.ts';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import { megabytes } from '../../text/quantities.ts';
+import { quoteWord } from '../../text/quote.ts';
+import { withoutLostQueues } from '../remove-node/procedure.ts';
+import { brokenNodeBacklog } from './backlog.ts';
+import { cookieOfContainer, fitToContainer } from './in-container.ts';
 import {
   asideText,
   type DataContents,
@@ -52,9 +52,9 @@ import {
   queuesOnlyInData,
   readDataContents,
   withoutStreamsOf,
-} from './node-data.js';
-import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.js';
-import { isLeftOver, rebuildBlockers, replicaKey } from './rebuild-replicas.js';
+} from './node-data.ts';
+import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.ts';
+import { isLeftOver, rebuildBlockers, replicaKey } from './rebuild-replicas.ts';
 
 type Checks = Readonly<Record<string, Check>>;
 

@@ -1,18 +1,18 @@
-import { isApplicationRunning } from '../../checks/facts/views.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { readJoinFacts } from '../../runs/membership/join-steps.js';
-import { joiningNodeContext } from '../../runs/membership/rollback.js';
-import { release } from '../../runs/steps/after-nodes.js';
-import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
-import { verify } from '../../runs/steps/verify.js';
-import { findData } from './node-data.js';
-import type { RepairPlan } from './options.js';
-import { planRepair } from './plan.js';
-import { inPlaceSteps, type RepairFacts, repairSteps } from './steps.js';
+import { isApplicationRunning } from '../../checks/facts/views.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import { nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { readJoinFacts } from '../../runs/membership/join-steps.ts';
+import { joiningNodeContext } from '../../runs/membership/rollback.ts';
+import { release } from '../../runs/steps/after-nodes.ts';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
+import { verify } from '../../runs/steps/verify.ts';
+import { findData } from './node-data.ts';
+import type { RepairPlan } from './options.ts';
+import { planRepair } from './plan.ts';
+import { inPlaceSteps, type RepairFacts, repairSteps } from './steps.ts';
 
 /** Brings one node back into a running cluster, with the remedy that its diagnosis names. */
 export const repairNode: Procedure = {

@@ -1,33 +1,33 @@
 // Replaces a node's replicas of quorum queues. A replica leaves its queue before it loses its files: a voter that has
 // forgotten its log could elect a leader that lacks confirmed messages.
 
-import { joinNames, messageOf, queueName } from '../../checks/finding.js';
+import { joinNames, messageOf, queueName } from '../../checks/finding.ts';
 import {
   type Difference,
   isStreamCoordinator,
   listRepairable,
   streamCoordinator,
-} from '../../checks/inventory/ask-node.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
+} from '../../checks/inventory/ask-node.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
 import {
   isOnlyOn,
   listRecordedCopies,
   type QueueCopies,
   queueKey,
   queueTitle,
-} from '../../checks/survey/queue-copies.js';
-import { counted } from '../../format/prose.js';
-import { askQueues } from '../../queues/ask-queues.js';
-import { Paused } from '../../runs/engine/engine.js';
-import type { NodeContext } from '../../runs/engine/node-turn.js';
-import { assertPlannedCluster } from '../../runs/membership/ask-members.js';
-import { changeReplicas } from '../../runs/membership/change-replicas.js';
-import { needsNodeForMajority, readLiveCopies } from '../../runs/membership/leave-steps.js';
-import { binaryOf, callInBatches } from '../../runs/steps/broker-calls.js';
-import { runCtl, runStepTool } from '../../runs/steps/node-tool.js';
-import { commandToType } from '../../text/advice.js';
-import { keepReplicaFiles, readDataContents } from './node-data.js';
-import type { RepairPlan } from './options.js';
+} from '../../checks/survey/queue-copies.ts';
+import { counted } from '../../format/prose.ts';
+import { askQueues } from '../../queues/ask-queues.ts';
+import { Paused } from '../../runs/engine/engine.ts';
+import type { NodeContext } from '../../runs/engine/node-turn.ts';
+import { assertPlannedCluster } from '../../runs/membership/ask-members.ts';
+import { changeReplicas } from '../../runs/membership/change-replicas.ts';
+import { needsNodeForMajority, readLiveCopies } from '../../runs/membership/leave-steps.ts';
+import { binaryOf, callInBatches } from '../../runs/steps/broker-calls.ts';
+import { runCtl, runStepTool } from '../../runs/steps/node-tool.ts';
+import { commandToType } from '../../text/advice.ts';
+import { keepReplicaFiles, readDataContents } from './node-data.ts';
+import type { RepairPlan } from './options.ts';
 
 type Context = NodeContext<RepairPlan>;
 

@@ -1,17 +1,17 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { joinOverrides } from '../../runs/membership/join-steps.js';
-import { oneNode } from '../../runs/options/node-arguments.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { openOutsiders } from '../../runs/reach/open-members.js';
-import { openNamedApart } from '../../runs/reach/open-run-nodes.js';
-import { repairLock } from './lock.js';
-import type { RepairPlan } from './options.js';
-import { repairNode } from './procedure.js';
-import { inPlaceSteps, repairSteps } from './steps.js';
-import { survivorLock } from './survivor-lock.js';
-import { recoverSurvivor } from './survivor-procedure.js';
-import { repairTexts, survivorTexts } from './texts.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { joinOverrides } from '../../runs/membership/join-steps.ts';
+import { oneNode } from '../../runs/options/node-arguments.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { openOutsiders } from '../../runs/reach/open-members.ts';
+import { openNamedApart } from '../../runs/reach/open-run-nodes.ts';
+import { repairLock } from './lock.ts';
+import type { RepairPlan } from './options.ts';
+import { repairNode } from './procedure.ts';
+import { inPlaceSteps, repairSteps } from './steps.ts';
+import { survivorLock } from './survivor-lock.ts';
+import { recoverSurvivor } from './survivor-procedure.ts';
+import { repairTexts, survivorTexts } from './texts.ts';
 
 export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   kind: 'repair-node',

@@ -1,9 +1,9 @@
-import { decodeQueue } from '../../checks/inventory/ask-node.js';
-import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.js';
-import { queueTitle } from '../../checks/survey/queue-copies.js';
-import { CheckFailed } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { script } from '../../ssh/script.js';
+import { decodeQueue } from '../../checks/inventory/ask-node.ts';
+import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.ts';
+import { queueTitle } from '../../checks/survey/queue-copies.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { script } from '../../ssh/script.ts';
 
 /** `look` changes nothing. The others follow each other in this order; `replicas` may also precede `forget`. */
 export type Stage = 'look' | 'store' | 'forget' | 'replicas';

@@ -1,26 +1,26 @@
 import { existsSync } from 'node:fs';
-import { isApplicationRunning } from '../../checks/facts/views.js';
-import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.js';
-import { withOwnExport } from '../../cluster/export-fallback.js';
-import type { NodeState } from '../../cluster/stored-runs/state-name.js';
-import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
-import { explanation } from '../../diagnosis/incident.js';
-import { CheckFailed } from '../../errors.js';
-import { checkBrokerDown, isDown } from '../../machines/broker/broker-service.js';
-import { isAccepted } from '../../runs/engine/consent.js';
-import { type Engine, Paused } from '../../runs/engine/engine.js';
-import { jobName, runJob } from '../../runs/engine/job.js';
-import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node-turn.js';
-import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
-import { awaitForgotten, awaitSeenByAll } from '../../runs/membership/agreement.js';
-import { awaitSync, growSteps } from '../../runs/membership/grow-steps.js';
-import { assertNoQueues, joinSteps, readJoinFacts, resetNode } from '../../runs/membership/join-steps.js';
-import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.js';
-import { writeDefinitions } from '../../runs/steps/before-nodes.js';
-import { assertNoBacklog } from '../../runs/steps/count-backlog.js';
-import { runStepTool } from '../../runs/steps/node-tool.js';
-import { noteConsumers } from '../../runs/steps/watch-consumers.js';
-import { acceptsLossOfData } from './backlog.js';
+import { isApplicationRunning } from '../../checks/facts/views.ts';
+import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.ts';
+import { withOwnExport } from '../../cluster/export-fallback.ts';
+import type { NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { diagnoseNode } from '../../diagnosis/diagnose-node.ts';
+import { explanation } from '../../diagnosis/incident.ts';
+import { CheckFailed } from '../../errors.ts';
+import { checkBrokerDown, isDown } from '../../machines/broker/broker-service.ts';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import { type Engine, Paused } from '../../runs/engine/engine.ts';
+import { jobName, runJob } from '../../runs/engine/job.ts';
+import { type NodeContext, nodeContext, type Step } from '../../runs/engine/node-turn.ts';
+import { isRetryableAfterStart } from '../../runs/engine/wait-until.ts';
+import { awaitForgotten, awaitSeenByAll } from '../../runs/membership/agreement.ts';
+import { awaitSync, growSteps } from '../../runs/membership/grow-steps.ts';
+import { assertNoQueues, joinSteps, readJoinFacts, resetNode } from '../../runs/membership/join-steps.ts';
+import { leaveSteps, readLeaveFacts } from '../../runs/membership/leave-steps.ts';
+import { writeDefinitions } from '../../runs/steps/before-nodes.ts';
+import { assertNoBacklog } from '../../runs/steps/count-backlog.ts';
+import { runStepTool } from '../../runs/steps/node-tool.ts';
+import { noteConsumers } from '../../runs/steps/watch-consumers.ts';
+import { acceptsLossOfData } from './backlog.ts';
 import {
   hasOwnHistory,
   markShutOut,
@@ -29,8 +29,8 @@ import {
   retireCopy,
   setDataAside,
   withoutStreamsOf,
-} from './node-data.js';
-import type { RepairOptions, RepairPlan } from './options.js';
+} from './node-data.ts';
+import type { RepairOptions, RepairPlan } from './options.ts';
 import {
   awaitCoordinator,
   coordinatorKey,
@@ -38,7 +38,7 @@ import {
   hasRemovedReplicas,
   removeAllReplicas,
   removeDeadReplicas,
-} from './rebuild-replicas.js';
+} from './rebuild-replicas.ts';
 
 /**
  * Setting the data aside is the last step on the broken node, and the machine shows whether it has happened. Before it,

@@ -1,8 +1,8 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import type { LockKind } from '../../runs/lock/lock-kind.js';
-import { OutageLock, readOutageLock, readOutagePlan } from '../../runs/lock/outage-lock.js';
-import { type ClusterLock, lockedBy } from '../../runs/lock/run-lock.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { LockKind } from '../../runs/lock/lock-kind.ts';
+import { OutageLock, readOutageLock, readOutagePlan } from '../../runs/lock/outage-lock.ts';
+import { type ClusterLock, lockedBy } from '../../runs/lock/run-lock.ts';
 
 /** A cluster without a majority cannot store a lock, so the survivor's machine has it for the whole run. */
 export const survivorLock: LockKind = {

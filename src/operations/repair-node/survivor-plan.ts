@@ -1,22 +1,22 @@
-import { listNodes } from '../../api/nodes.js';
-import { joinNames, type Wording } from '../../checks/finding.js';
-import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { listAllCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunNodes } from '../../cluster/stored-runs/member.js';
-import { type NodeFacts, ownMembers } from '../../diagnosis/facts.js';
-import { asUnknown, Defect } from '../../errors.js';
-import type { PlanResult } from '../../runs/engine/procedure.js';
-import { preflight } from '../../runs/planning/preflight.js';
-import { lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { brokenNodeBacklog } from './backlog.js';
-import { checkGone, goneBlockers } from './gone-nodes.js';
-import { asideText, type DataContents, readDataContents } from './node-data.js';
-import type { RepairPlan, RepairRunOptions } from './options.js';
-import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.js';
-import { findToolLockout } from './shut-out.js';
-import { neverReturn, stopAgents } from './texts.js';
+import { listNodes } from '../../api/nodes.ts';
+import { joinNames, type Wording } from '../../checks/finding.ts';
+import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import { listAllCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import { type NodeFacts, ownMembers } from '../../diagnosis/facts.ts';
+import { asUnknown, Defect } from '../../errors.ts';
+import type { PlanResult } from '../../runs/engine/procedure.ts';
+import { preflight } from '../../runs/planning/preflight.ts';
+import { lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { brokenNodeBacklog } from './backlog.ts';
+import { checkGone, goneBlockers } from './gone-nodes.ts';
+import { asideText, type DataContents, readDataContents } from './node-data.ts';
+import type { RepairPlan, RepairRunOptions } from './options.ts';
+import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.ts';
+import { findToolLockout } from './shut-out.ts';
+import { neverReturn, stopAgents } from './texts.ts';
 
 /** Plans a cluster of one. The survivor may run, wait for the others, or be stopped. */
 export async function planSurvivor(

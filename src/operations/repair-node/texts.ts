@@ -1,8 +1,8 @@
-import { isAccepted } from '../../runs/engine/consent.js';
-import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.js';
-import { commandToType } from '../../text/advice.js';
-import type { RepairPlan } from './options.js';
-import { oldCookie } from './shut-out.js';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import { nodeNames, type RunTexts } from '../../runs/progress/run-texts.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { RepairPlan } from './options.ts';
+import { oldCookie } from './shut-out.ts';
 
 export const repairTexts: RunTexts<RepairPlan> = {
   subject: nodeNames,

@@ -1,37 +1,37 @@
-import { getGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import { viewFrom } from '../../checks/facts/views.js';
-import { inventory, membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.js';
-import { joiningNodeChecks } from '../../checks/preflight/joining-node.js';
-import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.js';
-import { reach } from '../../checks/preflight/reach.js';
-import type { Check, Verdict } from '../../checks/preflight/verdict.js';
-import { versions } from '../../checks/preflight/versions.js';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { viewFrom } from '../../checks/facts/views.ts';
+import { inventory, membership, metadataStore, redundancy, vhosts } from '../../checks/preflight/cluster-health.ts';
+import { joiningNodeChecks } from '../../checks/preflight/joining-node.ts';
+import { replacedChecks, withUnmovableCopies } from '../../checks/preflight/leaving-node.ts';
+import { reach } from '../../checks/preflight/reach.ts';
+import type { Check, Verdict } from '../../checks/preflight/verdict.ts';
+import { versions } from '../../checks/preflight/versions.ts';
 import {
   type JoiningNode,
   type LeavingNode,
   surveyJoiningNodes,
   surveyLeavingNode,
-} from '../../checks/survey/joining-and-leaving.js';
+} from '../../checks/survey/joining-and-leaving.ts';
 import {
   isReplicated,
   type MembershipChange,
   predictFaultTolerance,
   queueKey,
-} from '../../checks/survey/queue-copies.js';
-import { takeSurvey } from '../../checks/survey/take-survey.js';
-import { planParameter } from '../../cluster/stored-runs/lock-record.js';
-import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import { type Engine, Paused, type RunConsole, runClusterState } from '../../runs/engine/engine.js';
-import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../../runs/membership/agreement.js';
-import { completeReplicas, growSteps, type ReplicaFilter } from '../../runs/membership/grow-steps.js';
-import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.js';
-import type { LeaveFacts } from '../../runs/membership/leave-steps.js';
-import { leaveTurn } from '../../runs/membership/leave-turn.js';
+} from '../../checks/survey/queue-copies.ts';
+import { takeSurvey } from '../../checks/survey/take-survey.ts';
+import { planParameter } from '../../cluster/stored-runs/lock-record.ts';
+import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import { type Engine, Paused, type RunConsole, runClusterState } from '../../runs/engine/engine.ts';
+import { type NodeContext, nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { awaitForgotten, awaitSeenByAll, withoutNodes } from '../../runs/membership/agreement.ts';
+import { completeReplicas, growSteps, type ReplicaFilter } from '../../runs/membership/grow-steps.ts';
+import { type JoinFacts, joinSteps, readJoinFacts } from '../../runs/membership/join-steps.ts';
+import type { LeaveFacts } from '../../runs/membership/leave-steps.ts';
+import { leaveTurn } from '../../runs/membership/leave-turn.ts';
 import {
   joinEnd,
   joiningNodeContext,
@@ -41,19 +41,19 @@ import {
   leaveRollback,
   leaveStatus,
   leavingNodeContext,
-} from '../../runs/membership/rollback.js';
-import { preflight } from '../../runs/planning/preflight.js';
-import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.js';
-import { type RecordedRun, runsOf } from '../../runs/records/journal.js';
-import type { NodePlan, Plan } from '../../runs/records/plan.js';
-import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.js';
-import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
-import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.js';
-import { verify } from '../../runs/steps/verify.js';
-import { watchFlows } from '../../runs/steps/watch-flows.js';
-import { commandToType } from '../../text/advice.js';
-import { joiningNodePlan, joinProgress } from '../add-node/procedure.js';
-import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.js';
+} from '../../runs/membership/rollback.ts';
+import { preflight } from '../../runs/planning/preflight.ts';
+import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.ts';
+import { type RecordedRun, runsOf } from '../../runs/records/journal.ts';
+import type { NodePlan, Plan } from '../../runs/records/plan.ts';
+import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.ts';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
+import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.ts';
+import { verify } from '../../runs/steps/verify.ts';
+import { watchFlows } from '../../runs/steps/watch-flows.ts';
+import { commandToType } from '../../text/advice.ts';
+import { joiningNodePlan, joinProgress } from '../add-node/procedure.ts';
+import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.ts';
 
 export interface ReplacementPlan extends Plan {
   /** The streams with a replica on the leaving node, as `VHOST\0NAME`. */

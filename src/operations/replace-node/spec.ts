@@ -1,12 +1,12 @@
-import { allowing, replacedNode, stopOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { joinOverrides, joinStates } from '../../runs/membership/join-steps.js';
-import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { openChangingMembers } from '../../runs/reach/open-run-nodes.js';
-import { type ReplacementPlan, replaceNode } from './procedure.js';
-import { replacementTexts } from './texts.js';
+import { allowing, replacedNode, stopOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { joinOverrides, joinStates } from '../../runs/membership/join-steps.ts';
+import { leaveOverrides, leaveStates } from '../../runs/membership/leave-steps.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { openChangingMembers } from '../../runs/reach/open-run-nodes.ts';
+import { type ReplacementPlan, replaceNode } from './procedure.ts';
+import { replacementTexts } from './texts.ts';
 
 export const replaceNodeSpec: NodeOperationSpec<ReplacementPlan> = {
   kind: 'replace-node',

@@ -1,6 +1,6 @@
-import { replacedNode } from '../../cluster/stored-runs/run-options.js';
-import { joinsFirst, leavingNodeText } from '../../runs/progress/membership-text.js';
-import { oneAtATime, type RunTexts } from '../../runs/progress/run-texts.js';
+import { replacedNode } from '../../cluster/stored-runs/run-options.ts';
+import { joinsFirst, leavingNodeText } from '../../runs/progress/membership-text.ts';
+import { oneAtATime, type RunTexts } from '../../runs/progress/run-texts.ts';
 
 export const replacementTexts: RunTexts = {
   subject: oneAtATime,

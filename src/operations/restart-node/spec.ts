@@ -1,11 +1,11 @@
-import type { NodeOperationSpec } from '../../runs/engine/operation-spec.js';
-import { oneNode } from '../../runs/options/node-arguments.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import { rolling } from '../../runs/rolling/procedure.js';
-import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
-import { restartChecks } from '../rolling-restart/checks.js';
-import { restartNodeTexts } from './texts.js';
+import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
+import { oneNode } from '../../runs/options/node-arguments.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import { rolling } from '../../runs/rolling/procedure.ts';
+import { rollingSpec } from '../../runs/rolling/rolling-spec.ts';
+import { restartChecks } from '../rolling-restart/checks.ts';
+import { restartNodeTexts } from './texts.ts';
 
 export const restartNodeSpec: NodeOperationSpec = {
   ...rollingSpec,

@@ -1,5 +1,5 @@
-import { nodeNames, type RunTexts, withUnaffected } from '../../runs/progress/run-texts.js';
-import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
+import { nodeNames, type RunTexts, withUnaffected } from '../../runs/progress/run-texts.ts';
+import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.ts';
 
 export const restartNodeTexts: RunTexts = {
   ...rollingTexts,

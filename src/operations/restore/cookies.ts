@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { Manifest } from '../../runs/backup-files/backup-directory.js';
-import { readTexts } from '../../runs/backup-files/read-archive.js';
-import { copyCookie, writeCookie } from '../../runs/membership/join-steps.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { Manifest } from '../../runs/backup-files/backup-directory.ts';
+import { readTexts } from '../../runs/backup-files/read-archive.ts';
+import { copyCookie, writeCookie } from '../../runs/membership/join-steps.ts';
 
 export interface CookieHolder {
   readonly member: Member;

@@ -1,15 +1,15 @@
-import { LoginRefused } from '../../api/errors.js';
-import { memberNames } from '../../cluster/discovery.js';
-import type { Result } from '../../format/result.js';
-import { namesNodeOf, readManifest } from '../../runs/backup-files/backup-directory.js';
-import { parseDirectoryArguments } from '../../runs/options/directory-arguments.js';
-import { isUnreachable } from '../../runs/reach/unreachable.js';
-import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.js';
-import { restoreOffline } from './offline.js';
-import { newMachinesAdvice } from './offline-survey.js';
-import { hasPart, type RestoreFlags, type RestoreOptions } from './options.js';
-import { assertNoRun } from './other-runs.js';
-import { restoreSpec } from './spec.js';
+import { LoginRefused } from '../../api/errors.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import type { Result } from '../../format/result.ts';
+import { namesNodeOf, readManifest } from '../../runs/backup-files/backup-directory.ts';
+import { parseDirectoryArguments } from '../../runs/options/directory-arguments.ts';
+import { isUnreachable } from '../../runs/reach/unreachable.ts';
+import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.ts';
+import { restoreOffline } from './offline.ts';
+import { newMachinesAdvice } from './offline-survey.ts';
+import { hasPart, type RestoreFlags, type RestoreOptions } from './options.ts';
+import { assertNoRun } from './other-runs.ts';
+import { restoreSpec } from './spec.ts';
 
 /** Restores a backup. Throws UsageError for invalid arguments. */
 export async function runRestore(

@@ -1,9 +1,9 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
-import type { BackedUpNode } from '../../runs/backup-files/backup-directory.js';
-import { findOmittedFiles, isSettingsFile } from '../../runs/backup-files/omitted-files.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import { runAsKeeper } from '../../machines/broker/broker-scripts.ts';
+import type { BackedUpNode } from '../../runs/backup-files/backup-directory.ts';
+import { findOmittedFiles, isSettingsFile } from '../../runs/backup-files/omitted-files.ts';
 
 export const missingFilesCheck = 'omitted-files';
 

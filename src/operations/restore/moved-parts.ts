@@ -1,16 +1,16 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asRecord } from '../../api/shapes.js';
-import type { Wording } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { counted } from '../../format/prose.js';
-import { type BackedUpNode, findDamagedFiles, type Manifest } from '../../runs/backup-files/backup-directory.js';
-import type { DataPlaces, MovedPart } from '../../runs/backup-files/data-places.js';
-import { findCustomBase } from '../../runs/backup-files/node-data.js';
-import { dataHome } from '../../runs/backup-files/node-data-scripts.js';
-import { readingFile } from '../../system/file-error.js';
-import { commandOnMachine } from '../../text/advice.js';
+import { asRecord } from '../../api/shapes.ts';
+import type { Wording } from '../../checks/finding.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { counted } from '../../format/prose.ts';
+import { type BackedUpNode, findDamagedFiles, type Manifest } from '../../runs/backup-files/backup-directory.ts';
+import type { DataPlaces, MovedPart } from '../../runs/backup-files/data-places.ts';
+import { findCustomBase } from '../../runs/backup-files/node-data.ts';
+import { dataHome } from '../../runs/backup-files/node-data-scripts.ts';
+import { readingFile } from '../../system/file-error.ts';
+import { commandOnMachine } from '../../text/advice.ts';
 
 /** The check of what a backup of an earlier release lacks. */
 export const partsCheck = 'parts';

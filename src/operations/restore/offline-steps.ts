@@ -1,21 +1,21 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { messageOf } from '../../checks/finding.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed } from '../../errors.js';
-import { readDataPlaces } from '../../runs/backup-files/data-places.js';
-import { isDataRestored, listPreviousData, replaceNodeData } from '../../runs/backup-files/node-data.js';
-import type { RunConsole } from '../../runs/engine/engine.js';
-import type { RunEventBody } from '../../runs/records/event.js';
-import { writeStopRecord } from '../stop-cluster/stop-record.js';
-import { cookieWriter } from './cookies.js';
-import { isWhole, lackingParts } from './moved-parts.js';
-import { findMisplacedData, type OfflineNode, type OfflineSurvey } from './offline-survey.js';
-import { hasPart, type RestorePlan } from './options.js';
-import { saveCurrentFiles, writeBackedUpFiles } from './steps.js';
-import { findUse, stopOccupant } from './unused-broker.js';
+import { messageOf } from '../../checks/finding.ts';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed } from '../../errors.ts';
+import { readDataPlaces } from '../../runs/backup-files/data-places.ts';
+import { isDataRestored, listPreviousData, replaceNodeData } from '../../runs/backup-files/node-data.ts';
+import type { RunConsole } from '../../runs/engine/engine.ts';
+import type { RunEventBody } from '../../runs/records/event.ts';
+import { writeStopRecord } from '../stop-cluster/stop-record.ts';
+import { cookieWriter } from './cookies.ts';
+import { isWhole, lackingParts } from './moved-parts.ts';
+import { findMisplacedData, type OfflineNode, type OfflineSurvey } from './offline-survey.ts';
+import { hasPart, type RestorePlan } from './options.ts';
+import { saveCurrentFiles, writeBackedUpFiles } from './steps.ts';
+import { findUse, stopOccupant } from './unused-broker.ts';
 
 export interface OfflineRun {
   readonly console: RunConsole;

@@ -1,25 +1,25 @@
-import { messageOf, type Wording } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
-import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CliError, DataError, Defect, UsageError } from '../../errors.js';
-import { type BrokerProbe, brokerUnit } from '../../machines/broker/broker-service.js';
-import { type BackedUpNode, type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.js';
-import { type DataPlaces, readDataPlaces } from '../../runs/backup-files/data-places.js';
-import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.js';
-import { verifyBackupParts } from '../../runs/backup-files/verify.js';
-import { applyOverrides } from '../../runs/planning/preflight.js';
-import { openOutsiders } from '../../runs/reach/open-members.js';
-import { commandOnMachine, commandToType, lines } from '../../text/advice.js';
-import { compareVersions, seriesOf } from '../../versions/capabilities.js';
-import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.js';
-import { missingFileVerdicts } from './missing-files.js';
-import { lackingParts, lackingTypeVerdicts, partObstacles, partsCheck } from './moved-parts.js';
-import { hasPart, type RestoreOptions } from './options.js';
-import { addedFileVerdicts, findChangedFiles } from './survey.js';
-import { findOccupant, findUse, mayRun } from './unused-broker.js';
+import { messageOf, type Wording } from '../../checks/finding.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { inspectMachine } from '../../checks/survey/joining-and-leaving.ts';
+import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CliError, DataError, Defect, UsageError } from '../../errors.ts';
+import { type BrokerProbe, brokerUnit } from '../../machines/broker/broker-service.ts';
+import { type BackedUpNode, type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.ts';
+import { type DataPlaces, readDataPlaces } from '../../runs/backup-files/data-places.ts';
+import { findCustomBase, findCustomDataLocation, isDataRestored } from '../../runs/backup-files/node-data.ts';
+import { verifyBackupParts } from '../../runs/backup-files/verify.ts';
+import { applyOverrides } from '../../runs/planning/preflight.ts';
+import { openOutsiders } from '../../runs/reach/open-members.ts';
+import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import { compareVersions, seriesOf } from '../../versions/capabilities.ts';
+import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.ts';
+import { missingFileVerdicts } from './missing-files.ts';
+import { lackingParts, lackingTypeVerdicts, partObstacles, partsCheck } from './moved-parts.ts';
+import { hasPart, type RestoreOptions } from './options.ts';
+import { addedFileVerdicts, findChangedFiles } from './survey.ts';
+import { findOccupant, findUse, mayRun } from './unused-broker.ts';
 
 /** A node of the backup, and what its machine needs. */
 export interface OfflineNode extends CookieHolder {

@@ -1,24 +1,24 @@
-import { messageOf } from '../../checks/finding.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import { readManifest } from '../../runs/backup-files/backup-directory.js';
-import type { RunConsole } from '../../runs/engine/engine.js';
-import { MachineLock } from '../../runs/lock/machine-lock.js';
-import { planJson, planText } from '../../runs/progress/plan-text.js';
-import { exitCodeOf, type RunEvent, type RunEventBody } from '../../runs/records/event.js';
-import { Journal, newRunId, runsOf } from '../../runs/records/journal.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandOnMachine, commandToType } from '../../text/advice.js';
-import { hideInReport } from '../../text/hide-secrets.js';
-import { cookieDetails } from './cookies.js';
-import { missingFilesCheck } from './missing-files.js';
-import { partsCheck } from './moved-parts.js';
-import { restoreNodes } from './offline-steps.js';
-import { newMachinesAdvice, type OfflineNode, type OfflineSurvey, surveyOffline } from './offline-survey.js';
-import { hasPart, isOfflineRestore, type RestoreOptions, type RestorePlan } from './options.js';
-import { assertNoRunOnMachines } from './other-runs.js';
-import { nodePlan } from './procedure.js';
-import { restoreSpec } from './spec.js';
-import { mayRun } from './unused-broker.js';
+import { messageOf } from '../../checks/finding.ts';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import { readManifest } from '../../runs/backup-files/backup-directory.ts';
+import type { RunConsole } from '../../runs/engine/engine.ts';
+import { MachineLock } from '../../runs/lock/machine-lock.ts';
+import { planJson, planText } from '../../runs/progress/plan-text.ts';
+import { exitCodeOf, type RunEvent, type RunEventBody } from '../../runs/records/event.ts';
+import { Journal, newRunId, runsOf } from '../../runs/records/journal.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandOnMachine, commandToType } from '../../text/advice.ts';
+import { hideInReport } from '../../text/hide-secrets.ts';
+import { cookieDetails } from './cookies.ts';
+import { missingFilesCheck } from './missing-files.ts';
+import { partsCheck } from './moved-parts.ts';
+import { restoreNodes } from './offline-steps.ts';
+import { newMachinesAdvice, type OfflineNode, type OfflineSurvey, surveyOffline } from './offline-survey.ts';
+import { hasPart, isOfflineRestore, type RestoreOptions, type RestorePlan } from './options.ts';
+import { assertNoRunOnMachines } from './other-runs.ts';
+import { nodePlan } from './procedure.ts';
+import { restoreSpec } from './spec.ts';
+import { mayRun } from './unused-broker.ts';
 
 /**
  * Restores configuration, data or both over SSH alone, and therefore without the cluster lock. For data, all brokers

@@ -1,9 +1,9 @@
-import { getGlobalParameter } from '../../api/parameters.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.js';
-import { readOutageLock } from '../../runs/lock/outage-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import { ifUnreachable, isMachineFailure } from '../../runs/reach/unreachable.js';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.ts';
+import { readOutageLock } from '../../runs/lock/outage-lock.ts';
+import { lockedBy } from '../../runs/lock/run-lock.ts';
+import { ifUnreachable, isMachineFailure } from '../../runs/reach/unreachable.ts';
 
 /** A run may have stopped the node that the operator named, or all nodes. Other members or the machines then have its lock. */
 export async function assertNoRun(cluster: Cluster, names: readonly string[]): Promise<void> {

@@ -1,20 +1,20 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { objectText } from '../../definitions/differences.js';
-import { CliError, DataError, FileError, UsageError } from '../../errors.js';
-import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
-import { nodeContext, turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { applyOverrides } from '../../runs/planning/preflight.js';
-import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
-import { release } from '../../runs/steps/after-nodes.js';
-import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
-import { reportInventory } from '../../runs/steps/report-inventory.js';
-import { missingFileVerdicts } from './missing-files.js';
-import type { RestoreOptions, RestorePlan } from './options.js';
-import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { objectText } from '../../definitions/differences.ts';
+import { CliError, DataError, FileError, UsageError } from '../../errors.ts';
+import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.ts';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
+import { nodeContext, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { applyOverrides } from '../../runs/planning/preflight.ts';
+import { type NodePlan, withoutPackages } from '../../runs/records/plan.ts';
+import { release } from '../../runs/steps/after-nodes.ts';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
+import { reportInventory } from '../../runs/steps/report-inventory.ts';
+import { missingFileVerdicts } from './missing-files.ts';
+import type { RestoreOptions, RestorePlan } from './options.ts';
+import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.ts';
 import {
   addedFileVerdicts,
   backupVerdicts,
@@ -27,7 +27,7 @@ import {
   planRestoreImport,
   previewRestoreImport,
   readBackupDefinitions,
-} from './survey.js';
+} from './survey.ts';
 
 /** Restores definitions and configuration files into a running cluster. Stops no node. */
 export const restore: Procedure<RestorePlan> = {

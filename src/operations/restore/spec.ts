@@ -1,11 +1,11 @@
-import { allowing, nodeOverrides } from '../../cluster/stored-runs/run-options.js';
-import { restoreStates } from '../../cluster/stored-runs/state-name.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
-import { isOfflineRestore, type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.js';
-import { restore } from './procedure.js';
-import { restoreTexts } from './texts.js';
+import { allowing, nodeOverrides } from '../../cluster/stored-runs/run-options.ts';
+import { restoreStates } from '../../cluster/stored-runs/state-name.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
+import { isOfflineRestore, type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.ts';
+import { restore } from './procedure.ts';
+import { restoreTexts } from './texts.ts';
 
 export const restoreSpec: OperationSpec<RestorePlan, RestoreFlags> = {
   kind: 'restore',

@@ -1,19 +1,19 @@
 import { existsSync } from 'node:fs';
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { DefinedObjects } from '../../definitions/defined-objects.js';
-import { importWithoutGrants } from '../../definitions/import.js';
-import { CheckFailed } from '../../errors.js';
-import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.js';
-import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.js';
-import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.js';
-import { consentTo, isAccepted } from '../../runs/engine/consent.js';
-import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.js';
-import { readingFile, writingFile } from '../../system/file-error.js';
-import type { RestorePart, RestorePlan } from './options.js';
-import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.js';
+import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { DefinedObjects } from '../../definitions/defined-objects.ts';
+import { importWithoutGrants } from '../../definitions/import.ts';
+import { CheckFailed } from '../../errors.ts';
+import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.ts';
+import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.ts';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.ts';
+import { consentTo, isAccepted } from '../../runs/engine/consent.ts';
+import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.ts';
+import { readingFile, writingFile } from '../../system/file-error.ts';
+import type { RestorePart, RestorePlan } from './options.ts';
+import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.ts';
 
 export interface RestoreFacts {
   /** True if this turn imports no definitions, or all are already imported. */

@@ -1,35 +1,35 @@
 import { join } from 'node:path';
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { getCurrentUser } from '../../api/users.js';
-import { importedLinkVerdicts } from '../../checks/preflight/imported-links.js';
-import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { runParameters } from '../../cluster/stored-runs/lock-record.js';
-import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
-import { hasMigration, withoutMigration } from '../../cluster/stored-runs/migration-objects.js';
-import type { DefinedObjects } from '../../definitions/defined-objects.js';
-import { fieldsText, isPassword, objectText } from '../../definitions/differences.js';
-import { findObstacles, obstacleText } from '../../definitions/import-obstacles.js';
-import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from '../../definitions/import-preview.js';
-import { firstLines } from '../../definitions/lazy-list.js';
-import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../definitions/link-exchanges.js';
-import { fitsLogin } from '../../definitions/password-hash.js';
-import { type PlacedDefinitions, placeDefinitions } from '../../definitions/placement.js';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { getCurrentUser } from '../../api/users.ts';
+import { importedLinkVerdicts } from '../../checks/preflight/imported-links.ts';
+import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { runParameters } from '../../cluster/stored-runs/lock-record.ts';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { hasMigration, withoutMigration } from '../../cluster/stored-runs/migration-objects.ts';
+import type { DefinedObjects } from '../../definitions/defined-objects.ts';
+import { fieldsText, isPassword, objectText } from '../../definitions/differences.ts';
+import { findObstacles, obstacleText } from '../../definitions/import-obstacles.ts';
+import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from '../../definitions/import-preview.ts';
+import { firstLines } from '../../definitions/lazy-list.ts';
+import { belongsToLink, hasLinkExchanges, withoutLinkExchanges } from '../../definitions/link-exchanges.ts';
+import { fitsLogin } from '../../definitions/password-hash.ts';
+import { type PlacedDefinitions, placeDefinitions } from '../../definitions/placement.ts';
 import {
   type DefinitionsSource,
   fileSource,
   loadDefinitions,
   requireDefinitions,
-} from '../../definitions/read-definitions.js';
-import { withoutLinks } from '../../definitions/vhost-copy.js';
-import { CliError } from '../../errors.js';
-import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.js';
-import { listConfigurationFiles } from '../../runs/backup-files/configuration.js';
-import { verifyBackupParts } from '../../runs/backup-files/verify.js';
-import { andMore } from '../../text/first-few.js';
-import { compareVersions, seriesOf } from '../../versions/capabilities.js';
-import type { RestoreOptions } from './options.js';
+} from '../../definitions/read-definitions.ts';
+import { withoutLinks } from '../../definitions/vhost-copy.ts';
+import { CliError } from '../../errors.ts';
+import type { BackedUpNode, Manifest } from '../../runs/backup-files/backup-directory.ts';
+import { listConfigurationFiles } from '../../runs/backup-files/configuration.ts';
+import { verifyBackupParts } from '../../runs/backup-files/verify.ts';
+import { andMore } from '../../text/first-few.ts';
+import { compareVersions, seriesOf } from '../../versions/capabilities.ts';
+import type { RestoreOptions } from './options.ts';
 
 /** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(

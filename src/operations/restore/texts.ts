@@ -1,6 +1,6 @@
-import { type RunTexts, runningVersionText } from '../../runs/progress/run-texts.js';
-import { commandToType } from '../../text/advice.js';
-import type { RestorePlan } from './options.js';
+import { type RunTexts, runningVersionText } from '../../runs/progress/run-texts.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { RestorePlan } from './options.ts';
 
 export const restoreTexts: RunTexts<RestorePlan> = {
   nodeVersions: runningVersionText,

@@ -1,9 +1,9 @@
-import { evalViaTool } from '../../cluster/discovery.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { isFullName } from '../../config/addresses.js';
-import { CheckFailed } from '../../errors.js';
-import { type BrokerProbe, brokerUnit, nodeBroker } from '../../machines/broker/broker-service.js';
-import { runAsOwner } from '../../ssh/sudo.js';
+import { evalViaTool } from '../../cluster/discovery.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { isFullName } from '../../config/addresses.ts';
+import { CheckFailed } from '../../errors.ts';
+import { type BrokerProbe, brokerUnit, nodeBroker } from '../../machines/broker/broker-service.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
 
 // A package starts a broker when it is installed. A restore onto new machines stops it, if it is unused.
 

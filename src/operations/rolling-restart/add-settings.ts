@@ -1,7 +1,7 @@
-import type { NamedNode } from '../../checks/facts/node-queries.js';
-import { CheckFailed } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
+import type { NamedNode } from '../../checks/facts/node-queries.ts';
+import { CheckFailed } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
 
 /** Writes lines of rabbitmq.conf, which hold no secret, to a file of their own. Throws CheckFailed and the errors of `runAsOwner`. */
 export async function addSettingsFile(

@@ -1,7 +1,7 @@
-import { backlogOf } from '../../checks/preflight/backlog.js';
-import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
-import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
-import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
+import { backlogOf } from '../../checks/preflight/backlog.ts';
+import { bootDefinitions } from '../../checks/preflight/boot-definitions.ts';
+import { bootRefusals } from '../../checks/preflight/boot-refusals.ts';
+import { capacity, disk, shape } from '../../checks/preflight/capacity.ts';
 import {
   alarms,
   initialSync,
@@ -13,19 +13,19 @@ import {
   quorum,
   unreplicated,
   vhosts,
-} from '../../checks/preflight/cluster-health.js';
-import { confirms } from '../../checks/preflight/confirms.js';
-import { consumersOf } from '../../checks/preflight/consumers.js';
-import { deadLetters } from '../../checks/preflight/dead-letters.js';
-import { erlang } from '../../checks/preflight/erlang.js';
-import { flags } from '../../checks/preflight/features.js';
-import { metadataFiles } from '../../checks/preflight/metadata-files.js';
-import { needrestart } from '../../checks/preflight/needrestart.js';
-import { reach, withoutSsh } from '../../checks/preflight/reach.js';
-import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
-import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
-import type { Check } from '../../checks/preflight/verdict.js';
-import { versions } from '../../checks/preflight/versions.js';
+} from '../../checks/preflight/cluster-health.ts';
+import { confirms } from '../../checks/preflight/confirms.ts';
+import { consumersOf } from '../../checks/preflight/consumers.ts';
+import { deadLetters } from '../../checks/preflight/dead-letters.ts';
+import { erlang } from '../../checks/preflight/erlang.ts';
+import { flags } from '../../checks/preflight/features.ts';
+import { metadataFiles } from '../../checks/preflight/metadata-files.ts';
+import { needrestart } from '../../checks/preflight/needrestart.ts';
+import { reach, withoutSsh } from '../../checks/preflight/reach.ts';
+import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.ts';
+import { temporaryQueues } from '../../checks/preflight/temporary-queues.ts';
+import type { Check } from '../../checks/preflight/verdict.ts';
+import { versions } from '../../checks/preflight/versions.ts';
 
 /** The checks before nodes stop and start in turn, in display order. */
 export const restartChecks: Readonly<Record<string, Check>> = {

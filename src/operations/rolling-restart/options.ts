@@ -1,8 +1,8 @@
 import { basename, resolve } from 'node:path';
-import type { Hook, RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
+import type { Hook, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 
 export interface RestartFlags extends OperationFlags {
   readonly 'hook-stopped'?: readonly string[] | undefined;

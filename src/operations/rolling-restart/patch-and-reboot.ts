@@ -1,22 +1,22 @@
-import { joinNames } from '../../checks/finding.js';
-import { type Acceptance, CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.js';
-import { erlangIn } from '../../machines/packages/erlang-packages.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import { isAccepted } from '../../runs/engine/consent.js';
-import { Paused } from '../../runs/engine/engine.js';
-import { jobName, runJob } from '../../runs/engine/job.js';
-import { hasReachedPhase } from '../../runs/engine/node-facts.js';
-import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
-import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
-import { changesText, packageChanges } from '../../runs/progress/words.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { script } from '../../ssh/script.js';
-import { commandOnMachine } from '../../text/advice.js';
-import { isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.js';
-import type { RestartPlan } from './options.js';
-import { type RestartFacts, stoppedUnit } from './restart-facts.js';
-import { readRecord, recordArgv, runOnRecord } from './restart-record.js';
+import { joinNames } from '../../checks/finding.ts';
+import { type Acceptance, CheckFailed, Locked, TimedOut, Unavailable } from '../../errors.ts';
+import { erlangIn } from '../../machines/packages/erlang-packages.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import { Paused } from '../../runs/engine/engine.ts';
+import { jobName, runJob } from '../../runs/engine/job.ts';
+import { hasReachedPhase } from '../../runs/engine/node-facts.ts';
+import type { NodeContext, Step } from '../../runs/engine/node-turn.ts';
+import { isRetryableAfterStart } from '../../runs/engine/wait-until.ts';
+import { changesText, packageChanges } from '../../runs/progress/words.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import { checkBrokerDown } from '../../runs/rolling/stop-and-start.ts';
+import { script } from '../../ssh/script.ts';
+import { commandOnMachine } from '../../text/advice.ts';
+import { isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.ts';
+import type { RestartPlan } from './options.ts';
+import { type RestartFacts, stoppedUnit } from './restart-facts.ts';
+import { readRecord, recordArgv, runOnRecord } from './restart-record.ts';
 
 /** Runs the operator's hook as a job while nothing can start the broker, and then checks the packages. */
 export const hookStopped: Step<RestartFacts> = {

@@ -1,18 +1,18 @@
 import { basename } from 'node:path';
-import { groupByMessage } from '../../checks/finding.js';
-import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import { type MemberSurvey, pendingMembers, type Survey } from '../../checks/survey/survey.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { restartChecks } from './checks.js';
-import { changesMachines, type RestartOptions, type RestartPlan } from './options.js';
-import { rebootCheck } from './reboot-check.js';
-import { restartReasons } from './restart-reasons.js';
-import { planSettings, type SettingsPlan } from './settings-plan.js';
+import { groupByMessage } from '../../checks/finding.ts';
+import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import { readSettingsFile } from '../../checks/survey/settings-file.ts';
+import { type MemberSurvey, pendingMembers, type Survey } from '../../checks/survey/survey.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { restartChecks } from './checks.ts';
+import { changesMachines, type RestartOptions, type RestartPlan } from './options.ts';
+import { rebootCheck } from './reboot-check.ts';
+import { restartReasons } from './restart-reasons.ts';
+import { planSettings, type SettingsPlan } from './settings-plan.ts';
 
 /** What a restart would mean for one node. */
 interface Outlook {

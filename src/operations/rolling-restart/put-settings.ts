@@ -1,25 +1,25 @@
-import { errorWithHint } from '../../checks/finding.js';
-import { clusterAlarms } from '../../checks/nodes/resources.js';
-import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.js';
-import { Paused } from '../../runs/engine/engine.js';
-import { runJob, stopFailedBroker } from '../../runs/engine/job.js';
+import { errorWithHint } from '../../checks/finding.ts';
+import { clusterAlarms } from '../../checks/nodes/resources.ts';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed, CliError, Locked, TimedOut } from '../../errors.ts';
+import { Paused } from '../../runs/engine/engine.ts';
+import { runJob, stopFailedBroker } from '../../runs/engine/job.ts';
 import {
   checkPeersHealthy,
   type NodeContext,
   nodeContext,
   performStep,
   type Step,
-} from '../../runs/engine/node-turn.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import { awaitCatchup, awaitRejoin } from '../../runs/rolling/health-gates.js';
-import { hookAfter } from '../../runs/rolling/procedure.js';
-import { awaitBoot, CameBackEmpty, proveDown, StartFailed, start } from '../../runs/rolling/stop-and-start.js';
-import { parseSections } from '../../runs/trial/broker-setup.js';
-import { strictHider } from '../../runs/trial/config-files.js';
-import { script } from '../../ssh/script.js';
-import { type RestartFacts, stoppedUnit } from './restart-facts.js';
-import { readRecord, runOnRecord } from './restart-record.js';
+} from '../../runs/engine/node-turn.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import { awaitCatchup, awaitRejoin } from '../../runs/rolling/health-gates.ts';
+import { hookAfter } from '../../runs/rolling/procedure.ts';
+import { awaitBoot, CameBackEmpty, proveDown, StartFailed, start } from '../../runs/rolling/stop-and-start.ts';
+import { parseSections } from '../../runs/trial/broker-setup.ts';
+import { strictHider } from '../../runs/trial/config-files.ts';
+import { script } from '../../ssh/script.ts';
+import { type RestartFacts, stoppedUnit } from './restart-facts.ts';
+import { readRecord, runOnRecord } from './restart-record.ts';
 
 /** Saves the node's previous file and writes the new one, while the broker is down. */
 export const putSettings: Step<RestartFacts> = {

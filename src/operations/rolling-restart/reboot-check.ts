@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { joinNames } from '../../checks/finding.js';
-import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { type MemberSurvey, pendingMembers } from '../../checks/survey/survey.js';
-import { CheckFailed } from '../../errors.js';
-import type { Host } from '../../ssh/host.js';
-import type { RestartOptions } from './options.js';
+import { joinNames } from '../../checks/finding.ts';
+import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import { type MemberSurvey, pendingMembers } from '../../checks/survey/survey.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { Host } from '../../ssh/host.ts';
+import type { RestartOptions } from './options.ts';
 
 /** Checks that a reboot takes down only its own node: no other broker, not rabbitctl, and not its way to another node. */
 export const rebootCheck: Check = async (survey, options: RestartOptions) => {

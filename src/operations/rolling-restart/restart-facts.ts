@@ -1,15 +1,15 @@
-import { viewFrom } from '../../checks/facts/views.js';
-import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
-import { CliError } from '../../errors.js';
-import { brokerUnit } from '../../machines/broker/broker-service.js';
-import { Paused } from '../../runs/engine/engine.js';
-import { inspectNode, type NodeFacts, type Phase } from '../../runs/engine/node-facts.js';
-import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
-import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import type { RestartPlan } from './options.js';
-import { prepareMachine, type RestartRecord, readRecord } from './restart-record.js';
+import { viewFrom } from '../../checks/facts/views.ts';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.ts';
+import { CliError } from '../../errors.ts';
+import { brokerUnit } from '../../machines/broker/broker-service.ts';
+import { Paused } from '../../runs/engine/engine.ts';
+import { inspectNode, type NodeFacts, type Phase } from '../../runs/engine/node-facts.ts';
+import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.ts';
+import { isRetryableAfterStart } from '../../runs/engine/wait-until.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import { checkBrokerDown } from '../../runs/rolling/stop-and-start.ts';
+import type { RestartPlan } from './options.ts';
+import { prepareMachine, type RestartRecord, readRecord } from './restart-record.ts';
 
 /** The progress of a node in a restart that changes its machine. */
 export interface RestartFacts extends NodeFacts, RestartRecord {}

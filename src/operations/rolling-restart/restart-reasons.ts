@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
-import { joinNames } from '../../checks/finding.js';
-import type { MemberSurvey } from '../../checks/survey/survey.js';
-import { CliError } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import type { RestartOptions } from './options.js';
+import { joinNames } from '../../checks/finding.ts';
+import type { MemberSurvey } from '../../checks/survey/survey.ts';
+import { CliError } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import type { RestartOptions } from './options.ts';
 
 /** Lists what has changed on a node since its broker started. A node that cannot be inspected has that as its reason. */
 export async function restartReasons(surveyed: MemberSurvey, { reboot }: RestartOptions): Promise<readonly string[]> {

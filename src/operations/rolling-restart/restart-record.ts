@@ -2,17 +2,17 @@
 // A new broker process counts only if the record is complete. It also holds the file of `--put`, which may have secrets
 // and therefore is in no plan. `rolling-upgrade --put` uses it too.
 
-import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, Unavailable } from '../../errors.js';
-import { retryFunction } from '../../machines/packages/apt-scripts.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { jobName } from '../../runs/engine/job.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import type { ExecOptions } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import type { RestartOptions, RestartPlan } from './options.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, Unavailable } from '../../errors.ts';
+import { retryFunction } from '../../machines/packages/apt-scripts.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { jobName } from '../../runs/engine/job.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import type { ExecOptions } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import type { RestartOptions, RestartPlan } from './options.ts';
 
 /** The states that change a machine while its broker is down, in order. */
 export type MachineWork = 'hook-stopped' | 'put-settings' | 'reboot';

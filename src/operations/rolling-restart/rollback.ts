@@ -1,19 +1,19 @@
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { jobName, jobText } from '../../runs/engine/job.js';
-import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.js';
-import type { NodeAfterAbort, Rollback } from '../../runs/engine/procedure.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { awaitRejoin } from '../../runs/rolling/health-gates.js';
-import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.js';
-import { awaitBoot, start } from '../../runs/rolling/stop-and-start.js';
-import type { RestartPlan } from './options.js';
-import { checkPackages } from './patch-and-reboot.js';
-import { checkNoAlarm, putBack, settingsHider } from './put-settings.js';
-import { awaitBootAttempt, inspectRestart, type RestartFacts } from './restart-facts.js';
-import { readRecord } from './restart-record.js';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { jobName, jobText } from '../../runs/engine/job.ts';
+import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.ts';
+import type { NodeAfterAbort, Rollback } from '../../runs/engine/procedure.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { awaitRejoin } from '../../runs/rolling/health-gates.ts';
+import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.ts';
+import { awaitBoot, start } from '../../runs/rolling/stop-and-start.ts';
+import type { RestartPlan } from './options.ts';
+import { checkPackages } from './patch-and-reboot.ts';
+import { checkNoAlarm, putBack, settingsHider } from './put-settings.ts';
+import { awaitBootAttempt, inspectRestart, type RestartFacts } from './restart-facts.ts';
+import { readRecord } from './restart-record.ts';
 
 /**
  * Plans `abort` for a node whose machine the run changes. A node that is down or fails with the new settings gets the

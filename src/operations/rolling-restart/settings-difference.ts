@@ -1,7 +1,7 @@
-import type { SettingChange } from '../../runs/records/plan.js';
-import { type ConfigFile, isHarmless } from '../../runs/trial/config-files.js';
-import { applicationKeysOf } from '../../versions/application-keys.js';
-import { type Setting, settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
+import type { SettingChange } from '../../runs/records/plan.ts';
+import { type ConfigFile, isHarmless } from '../../runs/trial/config-files.ts';
+import { applicationKeysOf } from '../../versions/application-keys.ts';
+import { type Setting, settingsOfConf, settingsOfTerms } from '../../versions/config-settings.ts';
 
 /** Lists the settings that differ between two versions of a file, without a value that may be a secret. */
 export function settingChanges(hasTerms: boolean, before: string, after: string): readonly SettingChange[] {

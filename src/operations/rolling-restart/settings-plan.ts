@@ -1,5 +1,5 @@
-import { joinNames } from '../../checks/finding.js';
-import { type RunFinding, uncheckedBlocker } from '../../checks/preflight/verdict.js';
+import { joinNames } from '../../checks/finding.ts';
+import { type RunFinding, uncheckedBlocker } from '../../checks/preflight/verdict.ts';
 import {
   hasOldFormat,
   isInDirectory,
@@ -9,12 +9,12 @@ import {
   readSettingsOnNode,
   type SettingsOnNode,
   withFile,
-} from '../../checks/survey/next-boot.js';
-import type { MemberSurvey } from '../../checks/survey/survey.js';
-import { CliError } from '../../errors.js';
-import type { NodePlan, SettingChange } from '../../runs/records/plan.js';
-import { loadedFiles } from './restart-reasons.js';
-import { overriddenSettings, settingChanges } from './settings-difference.js';
+} from '../../checks/survey/next-boot.ts';
+import type { MemberSurvey } from '../../checks/survey/survey.ts';
+import { CliError } from '../../errors.ts';
+import type { NodePlan, SettingChange } from '../../runs/records/plan.ts';
+import { loadedFiles } from './restart-reasons.ts';
+import { overriddenSettings, settingChanges } from './settings-difference.ts';
 
 /** What the file of `--put` would change on one node. It holds no secret. */
 export interface SettingsPlan {

@@ -1,11 +1,11 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import { restartStates } from '../../cluster/stored-runs/state-name.js';
-import type { OperationSpec, PlannedProgram } from '../../runs/engine/operation-spec.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
-import { type RestartFlags, type RestartPlan, restartOptionsOf } from './options.js';
-import { rollingRestart } from './procedure.js';
-import { restartTexts } from './texts.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import { restartStates } from '../../cluster/stored-runs/state-name.ts';
+import type { OperationSpec, PlannedProgram } from '../../runs/engine/operation-spec.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { rollingSpec } from '../../runs/rolling/rolling-spec.ts';
+import { type RestartFlags, type RestartPlan, restartOptionsOf } from './options.ts';
+import { rollingRestart } from './procedure.ts';
+import { restartTexts } from './texts.ts';
 
 export const rollingRestartSpec: OperationSpec<RestartPlan, RestartFlags> = {
   ...rollingSpec,

@@ -1,7 +1,7 @@
-import { counted } from '../../format/prose.js';
-import { leadersText, nodesToDo, type RunTexts } from '../../runs/progress/run-texts.js';
-import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
-import type { RestartOptions, RestartPlan } from './options.js';
+import { counted } from '../../format/prose.ts';
+import { leadersText, nodesToDo, type RunTexts } from '../../runs/progress/run-texts.ts';
+import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.ts';
+import type { RestartOptions, RestartPlan } from './options.ts';
 
 export const restartTexts: RunTexts<RestartPlan> = {
   ...rollingTexts,

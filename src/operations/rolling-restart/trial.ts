@@ -1,14 +1,14 @@
-import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
-import { CliError } from '../../errors.js';
-import type { Engine, RunConsole } from '../../runs/engine/engine.js';
-import { nothingToDo, type Plan } from '../../runs/records/plan.js';
-import { strictHider } from '../../runs/trial/config-files.js';
-import { failedTrial, findingsOn, toTrialVerdicts } from '../../runs/trial/judge.js';
-import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.js';
-import type { RestartPlan } from './options.js';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
+import { readSettingsFile } from '../../checks/survey/settings-file.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.ts';
+import { CliError } from '../../errors.ts';
+import type { Engine, RunConsole } from '../../runs/engine/engine.ts';
+import { nothingToDo, type Plan } from '../../runs/records/plan.ts';
+import { strictHider } from '../../runs/trial/config-files.ts';
+import { failedTrial, findingsOn, toTrialVerdicts } from '../../runs/trial/judge.ts';
+import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.ts';
+import type { RestartPlan } from './options.ts';
 
 /** A restart needs no download, so its trial is part of the plan, and a failure leaves no open run. */
 export async function tryRestart(

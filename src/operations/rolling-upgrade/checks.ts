@@ -1,10 +1,10 @@
-import { consumerTimeouts } from '../../checks/applications/timeout-check.js';
-import { reachAndInstall } from '../../checks/preflight/all-at-once.js';
-import { backlogOf } from '../../checks/preflight/backlog.js';
-import { bootDefinitions } from '../../checks/preflight/boot-definitions.js';
-import { bootRefusals } from '../../checks/preflight/boot-refusals.js';
-import { capacity, disk, shape } from '../../checks/preflight/capacity.js';
-import { clients, declarations } from '../../checks/preflight/clients.js';
+import { consumerTimeouts } from '../../checks/applications/timeout-check.ts';
+import { reachAndInstall } from '../../checks/preflight/all-at-once.ts';
+import { backlogOf } from '../../checks/preflight/backlog.ts';
+import { bootDefinitions } from '../../checks/preflight/boot-definitions.ts';
+import { bootRefusals } from '../../checks/preflight/boot-refusals.ts';
+import { capacity, disk, shape } from '../../checks/preflight/capacity.ts';
+import { clients, declarations } from '../../checks/preflight/clients.ts';
 import {
   alarms,
   initialSync,
@@ -16,22 +16,22 @@ import {
   quorum,
   unreplicated,
   vhosts,
-} from '../../checks/preflight/cluster-health.js';
-import { compose } from '../../checks/preflight/compose.js';
-import { confirms } from '../../checks/preflight/confirms.js';
-import { consumersOf } from '../../checks/preflight/consumers.js';
-import { deadLetters } from '../../checks/preflight/dead-letters.js';
-import { erlang } from '../../checks/preflight/erlang.js';
-import { deprecatedFeatures, flags } from '../../checks/preflight/features.js';
-import { khepri } from '../../checks/preflight/khepri.js';
-import { metadataFiles } from '../../checks/preflight/metadata-files.js';
-import { needrestart } from '../../checks/preflight/needrestart.js';
-import { reach, withoutSsh } from '../../checks/preflight/reach.js';
-import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.js';
-import { temporaryQueues } from '../../checks/preflight/temporary-queues.js';
-import { type Check, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
-import { lastingVersions, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.js';
-import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
+} from '../../checks/preflight/cluster-health.ts';
+import { compose } from '../../checks/preflight/compose.ts';
+import { confirms } from '../../checks/preflight/confirms.ts';
+import { consumersOf } from '../../checks/preflight/consumers.ts';
+import { deadLetters } from '../../checks/preflight/dead-letters.ts';
+import { erlang } from '../../checks/preflight/erlang.ts';
+import { deprecatedFeatures, flags } from '../../checks/preflight/features.ts';
+import { khepri } from '../../checks/preflight/khepri.ts';
+import { metadataFiles } from '../../checks/preflight/metadata-files.ts';
+import { needrestart } from '../../checks/preflight/needrestart.ts';
+import { reach, withoutSsh } from '../../checks/preflight/reach.ts';
+import { config, nodeCleanup, partitionHandling, ramNodes } from '../../checks/preflight/settings.ts';
+import { temporaryQueues } from '../../checks/preflight/temporary-queues.ts';
+import { type Check, type Verdict, withAdvice } from '../../checks/preflight/verdict.ts';
+import { lastingVersions, packages, path, sharedPackages, versions } from '../../checks/preflight/versions.ts';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
 
 /** The checks of a rolling upgrade, in display order. */
 export const rollingUpgradeChecks: Readonly<Record<string, Check>> = {

@@ -1,14 +1,14 @@
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import { CliError, UsageError } from '../../errors.js';
-import { nodeBroker } from '../../machines/broker/broker-service.js';
-import { comparePackageVersions, isRelease, rabbitVersion } from '../../machines/packages/package-manager.js';
-import { detectPackageManager, packageSystems } from '../../machines/packages/package-systems.js';
-import type { OperationInput } from '../../runs/runner/dispatch.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { checkUpgradePath } from '../../versions/upgrade-path.js';
-import { type UpgradeFlags, upgradeOptionsOf } from './options.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import { CliError, UsageError } from '../../errors.ts';
+import { nodeBroker } from '../../machines/broker/broker-service.ts';
+import { comparePackageVersions, isRelease, rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { detectPackageManager, packageSystems } from '../../machines/packages/package-systems.ts';
+import type { OperationInput } from '../../runs/runner/dispatch.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { checkUpgradePath } from '../../versions/upgrade-path.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from './options.ts';
 
 /** The package versions of one node. */
 export interface NodeVersions {

@@ -1,10 +1,10 @@
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { inspectContainer } from '../../machines/broker/container-broker.js';
-import { ComposeProject } from '../../machines/packages/compose-project.js';
-import { versionVariable } from '../../machines/packages/image-tag.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { compareVersions } from '../../versions/capabilities.js';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { inspectContainer } from '../../machines/broker/container-broker.ts';
+import { ComposeProject } from '../../machines/packages/compose-project.ts';
+import { versionVariable } from '../../machines/packages/image-tag.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
 
 export const composeCourse = `Compose recreates each container with the new image, and ${versionVariable} in the project's .env gets the new version. There is no trial boot and no copy of the data.`;
 

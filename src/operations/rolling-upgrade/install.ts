@@ -1,11 +1,11 @@
-import { CheckFailed } from '../../errors.js';
-import { withErlangText } from '../../machines/packages/erlang-packages.js';
-import { hasTarget } from '../../machines/packages/package-manager.js';
-import { runJob } from '../../runs/engine/job.js';
-import { inspectNode } from '../../runs/engine/node-facts.js';
-import type { Step } from '../../runs/engine/node-turn.js';
-import { packagesText } from '../../runs/progress/words.js';
-import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
+import { CheckFailed } from '../../errors.ts';
+import { withErlangText } from '../../machines/packages/erlang-packages.ts';
+import { hasTarget } from '../../machines/packages/package-manager.ts';
+import { runJob } from '../../runs/engine/job.ts';
+import { inspectNode } from '../../runs/engine/node-facts.ts';
+import type { Step } from '../../runs/engine/node-turn.ts';
+import { packagesText } from '../../runs/progress/words.ts';
+import { checkBrokerDown } from '../../runs/rolling/stop-and-start.ts';
 
 /** Installs exactly the staged packages while the broker is down. Journals the previous packages for a rollback. */
 export const install: Step = {

@@ -2,10 +2,10 @@
 // An upgrade pins both before the first node stops, because they apply as soon as one node runs the new version.
 
 import { existsSync, writeFileSync } from 'node:fs';
-import { deletePolicy, listPolicies, putPolicy } from '../../api/policies.js';
-import { isFound } from '../../api/refusals.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { joinNames, queueSubjects } from '../../checks/finding.js';
+import { deletePolicy, listPolicies, putPolicy } from '../../api/policies.ts';
+import { isFound } from '../../api/refusals.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { joinNames, queueSubjects } from '../../checks/finding.ts';
 import {
   answeringMembers,
   type Check,
@@ -14,24 +14,24 @@ import {
   toVerdicts,
   warning,
   withAdvice,
-} from '../../checks/preflight/verdict.js';
-import { joinQueues } from '../../checks/queue-list.js';
-import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../../checks/survey/survey.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { asUnknown } from '../../errors.js';
-import { highDeliveryLimit } from '../../queues/quorum/settings.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import type { PlanResult } from '../../runs/engine/procedure.js';
-import type { AddedFile, AddedPolicy } from '../../runs/records/plan.js';
-import { writingFile } from '../../system/file-error.js';
-import { settingFileName } from '../../text/advice.js';
-import { gainsFeature, hasFeature } from '../../versions/capabilities.js';
-import { pluginsOf } from '../../versions/config-rules.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { addSettingsFile } from '../rolling-restart/add-settings.js';
-import { compareSettings } from '../rolling-restart/settings-plan.js';
-import { defaultLimitText, planRetries } from './keep-retries.js';
+} from '../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../checks/queue-list.ts';
+import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from '../../checks/survey/survey.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { asUnknown } from '../../errors.ts';
+import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import type { PlanResult } from '../../runs/engine/procedure.ts';
+import type { AddedFile, AddedPolicy } from '../../runs/records/plan.ts';
+import { writingFile } from '../../system/file-error.ts';
+import { settingFileName } from '../../text/advice.ts';
+import { gainsFeature, hasFeature } from '../../versions/capabilities.ts';
+import { pluginsOf } from '../../versions/config-rules.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { addSettingsFile } from '../rolling-restart/add-settings.ts';
+import { compareSettings } from '../rolling-restart/settings-plan.ts';
+import { defaultLimitText, planRetries } from './keep-retries.ts';
 
 type Checks = Readonly<Record<string, Check>>;
 

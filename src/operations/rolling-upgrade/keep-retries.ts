@@ -1,13 +1,13 @@
 // RabbitMQ 4 gives every quorum queue without a delivery limit the limit 20. An operator policy prevents that: the broker
 // merges it with a queue's own policy and takes the lower limit, and boot definitions do not overwrite it.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../api/overview.js';
-import { listPolicies } from '../../api/policies.js';
-import type { Queue } from '../../api/queues.js';
-import { joinNames, queueName, queueSubjects } from '../../checks/finding.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { joinQueues } from '../../checks/queue-list.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../api/overview.ts';
+import { listPolicies } from '../../api/policies.ts';
+import type { Queue } from '../../api/queues.ts';
+import { joinNames, queueName, queueSubjects } from '../../checks/finding.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../checks/queue-list.ts';
 import {
   currentPolicy,
   exactPatterns,
@@ -16,14 +16,14 @@ import {
   patternWithout,
   planCopies,
   withDefaults,
-} from '../../queues/quorum/policies.js';
-import { highDeliveryLimit } from '../../queues/quorum/settings.js';
-import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
-import { policyDefinitionOf, type VhostPolicies } from '../../queues/rules/policy.js';
-import { listEndpoints } from '../../runs/migration/plan/nservicebus.js';
-import type { AddedPolicy } from '../../runs/records/plan.js';
-import { compareVersions, hasFeature } from '../../versions/capabilities.js';
-import { nServiceBus } from '../../versions/nservicebus.js';
+} from '../../queues/quorum/policies.ts';
+import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { deliveryLimitOf } from '../../queues/rules/delivery-limit.ts';
+import { policyDefinitionOf, type VhostPolicies } from '../../queues/rules/policy.ts';
+import { listEndpoints } from '../../runs/migration/plan/nservicebus.ts';
+import type { AddedPolicy } from '../../runs/records/plan.ts';
+import { compareVersions, hasFeature } from '../../versions/capabilities.ts';
+import { nServiceBus } from '../../versions/nservicebus.ts';
 
 export interface KeptRetries {
   /** The quorum queues without a delivery limit. */

@@ -1,8 +1,8 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { packageSystems } from '../../machines/packages/package-systems.js';
-import { unfinishedRun } from '../../runs/records/journal.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandOnMachine } from '../../text/advice.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { packageSystems } from '../../machines/packages/package-systems.ts';
+import { unfinishedRun } from '../../runs/records/journal.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandOnMachine } from '../../text/advice.ts';
 
 /**
  * Warns if the local journal has an unfinished upgrade whose lock is gone but whose package holds remain. A restart

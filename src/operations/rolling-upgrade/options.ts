@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
-import { type ConversionChoices, type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import type { CommandTemplates } from '../../machines/packages/command.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import { anyPackageSystem, packageSystemNames } from '../../machines/packages/package-systems.js';
-import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import { commandToType } from '../../text/advice.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { checkFileName } from '../rolling-restart/options.js';
+import { type ConversionChoices, type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import type { CommandTemplates } from '../../machines/packages/command.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { anyPackageSystem, packageSystemNames } from '../../machines/packages/package-systems.ts';
+import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { commandToType } from '../../text/advice.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import { checkFileName } from '../rolling-restart/options.ts';
 
 /** The values of `--packages`. */
 export const packageChoices = ['auto', ...packageSystemNames, 'command'] as const;

@@ -1,20 +1,20 @@
 import { basename } from 'node:path';
-import { type Rollout, withSettingsFile } from '../../checks/preflight/advised-settings.js';
-import { withPrefetchWays } from '../../checks/preflight/global-prefetch.js';
-import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import { initialProgress } from '../../checks/survey/survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import { commandToType } from '../../text/advice.js';
-import { linesByNodes, machine } from '../rolling-restart/plan.js';
-import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.js';
-import { rollingUpgradeChecks } from './checks.js';
-import { withKeptDefaults } from './keep-defaults.js';
+import { type Rollout, withSettingsFile } from '../../checks/preflight/advised-settings.ts';
+import { withPrefetchWays } from '../../checks/preflight/global-prefetch.ts';
+import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import { readSettingsFile } from '../../checks/survey/settings-file.ts';
+import { initialProgress } from '../../checks/survey/survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { PlanResult, Procedure } from '../../runs/engine/procedure.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import { commandToType } from '../../text/advice.ts';
+import { linesByNodes, machine } from '../rolling-restart/plan.ts';
+import { planSettings, type SettingsPlan } from '../rolling-restart/settings-plan.ts';
+import { rollingUpgradeChecks } from './checks.ts';
+import { withKeptDefaults } from './keep-defaults.ts';
 
 /** Plans a rolling upgrade. Throws the errors of `makePlan` and `readSettingsFile`. */
 export const planUpgrade: Procedure['plan'] = async (cluster, { members }, options) => {

@@ -1,27 +1,27 @@
-import { assertKeepsData } from '../../checks/preflight/compose.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { runClusterState } from '../../runs/engine/engine.js';
-import { turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { backup } from '../../runs/rolling/backup-step.js';
-import { comparePlugins } from '../../runs/rolling/compare-plugins.js';
-import { awaitCatchup, awaitRejoin, gate, soak } from '../../runs/rolling/health-gates.js';
-import { hookAfter, hookBefore, rolling, rollingTurn } from '../../runs/rolling/procedure.js';
-import { awaitBoot, proveDown, start, stop } from '../../runs/rolling/stop-and-start.js';
-import { releaseUpgradedNode, runFinalSteps } from '../../runs/steps/after-nodes.js';
-import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../../runs/steps/before-nodes.js';
-import { drain, verifyDrain } from '../../runs/steps/drain.js';
-import { enableFlags } from '../../runs/steps/enable-flags.js';
-import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.js';
-import { moveLeaders } from '../../runs/steps/stream-leaders.js';
-import { passTrial } from '../../runs/trial/upgrade-trial.js';
-import { prepareMachines } from '../rolling-restart/procedure.js';
-import { endRecord } from '../rolling-restart/restart-record.js';
-import { settleComposeVersion } from './compose-version.js';
-import { install } from './install.js';
-import { dropUnusedPolicies, keepDefaults } from './keep-defaults.js';
-import { leftoverHoldWarnings } from './leftover-holds.js';
-import { planUpgrade } from './plan.js';
+import { assertKeepsData } from '../../checks/preflight/compose.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { runClusterState } from '../../runs/engine/engine.ts';
+import { turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { backup } from '../../runs/rolling/backup-step.ts';
+import { comparePlugins } from '../../runs/rolling/compare-plugins.ts';
+import { awaitCatchup, awaitRejoin, gate, soak } from '../../runs/rolling/health-gates.ts';
+import { hookAfter, hookBefore, rolling, rollingTurn } from '../../runs/rolling/procedure.ts';
+import { awaitBoot, proveDown, start, stop } from '../../runs/rolling/stop-and-start.ts';
+import { releaseUpgradedNode, runFinalSteps } from '../../runs/steps/after-nodes.ts';
+import { holdPackages, saveInitialDefinitions, stageAgain, stagePackages } from '../../runs/steps/before-nodes.ts';
+import { drain, verifyDrain } from '../../runs/steps/drain.ts';
+import { enableFlags } from '../../runs/steps/enable-flags.ts';
+import { awaitMirrors, awaitQuorum } from '../../runs/steps/replicas.ts';
+import { moveLeaders } from '../../runs/steps/stream-leaders.ts';
+import { passTrial } from '../../runs/trial/upgrade-trial.ts';
+import { prepareMachines } from '../rolling-restart/procedure.ts';
+import { endRecord } from '../rolling-restart/restart-record.ts';
+import { settleComposeVersion } from './compose-version.ts';
+import { install } from './install.ts';
+import { dropUnusedPolicies, keepDefaults } from './keep-defaults.ts';
+import { leftoverHoldWarnings } from './leftover-holds.ts';
+import { planUpgrade } from './plan.ts';
 import {
   hidingSettings,
   isFileOnMachines,
@@ -29,7 +29,7 @@ import {
   planUpgradeRollback,
   putFile,
   putsFile,
-} from './put-settings.js';
+} from './put-settings.ts';
 
 /** Upgrades the nodes one after the other, while the cluster serves. */
 export const rollingUpgrade: Procedure = {

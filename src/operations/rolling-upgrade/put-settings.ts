@@ -1,16 +1,16 @@
 // `rolling-upgrade --put`: the file goes in with the new version, and out again with a rollback to the old one.
 
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { hasReachedPhase, inspectNode } from '../../runs/engine/node-facts.js';
-import type { NodeContext, Step } from '../../runs/engine/node-turn.js';
-import type { Rollback } from '../../runs/engine/procedure.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { contextOf, planRollingRollback } from '../../runs/rolling/rollback.js';
-import { commandToType } from '../../text/advice.js';
-import { keepScript, putBackScript, putSettings, settingsHider } from '../rolling-restart/put-settings.js';
-import { readRecord, runOnRecord } from '../rolling-restart/restart-record.js';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { hasReachedPhase, inspectNode } from '../../runs/engine/node-facts.ts';
+import type { NodeContext, Step } from '../../runs/engine/node-turn.ts';
+import type { Rollback } from '../../runs/engine/procedure.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { contextOf, planRollingRollback } from '../../runs/rolling/rollback.ts';
+import { commandToType } from '../../text/advice.ts';
+import { keepScript, putBackScript, putSettings, settingsHider } from '../rolling-restart/put-settings.ts';
+import { readRecord, runOnRecord } from '../rolling-restart/restart-record.ts';
 
 export const putsFile = ({ plan }: Pick<Engine, 'plan'>): boolean => plan.options.put !== undefined;
 

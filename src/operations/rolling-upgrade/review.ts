@@ -1,12 +1,12 @@
 // The first lines of an upgrade's plan answer the questions of a change review.
 
-import { khepriStall } from '../../checks/preflight/khepri.js';
-import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
-import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
+import { khepriStall } from '../../checks/preflight/khepri.ts';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
+import { erlangIn, incomingErlang } from '../../machines/packages/erlang-packages.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
 
 type Topic = 'Versions' | 'Packages' | 'Time' | 'Outages' | 'Rollback' | 'Questions' | 'Decisions';
 

@@ -1,13 +1,13 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { readParentLock } from '../../runs/lock/read-lock.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { rollingSpec } from '../../runs/rolling/rolling-spec.js';
-import { filesOfPut } from '../rolling-restart/spec.js';
-import { type UpgradeFlags, upgradeOptionsOf } from './options.js';
-import { rollingUpgrade } from './procedure.js';
-import { upgradeTexts } from './texts.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { readParentLock } from '../../runs/lock/read-lock.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { rollingSpec } from '../../runs/rolling/rolling-spec.ts';
+import { filesOfPut } from '../rolling-restart/spec.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from './options.ts';
+import { rollingUpgrade } from './procedure.ts';
+import { upgradeTexts } from './texts.ts';
 
 export const rollingUpgradeSpec: OperationSpec<Plan, UpgradeFlags> = {
   ...rollingSpec,

@@ -1,12 +1,12 @@
-import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
-import { erlangIn } from '../../machines/packages/erlang-packages.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import { leadersText, nodesToDo, type RunTexts, runningVersionText } from '../../runs/progress/run-texts.js';
-import type { NodePlan, Plan } from '../../runs/records/plan.js';
-import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.js';
-import { avoidComposeUp, composeCourse } from './compose-version.js';
-import { upgradeReview } from './review.js';
+import { isErlangOnly, type RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
+import { erlangIn } from '../../machines/packages/erlang-packages.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { leadersText, nodesToDo, type RunTexts, runningVersionText } from '../../runs/progress/run-texts.ts';
+import type { NodePlan, Plan } from '../../runs/records/plan.ts';
+import { endText, rollingTexts, turnText } from '../../runs/rolling/texts.ts';
+import { avoidComposeUp, composeCourse } from './compose-version.ts';
+import { upgradeReview } from './review.ts';
 
 export const upgradeTexts: RunTexts = {
   ...rollingTexts,

@@ -1,10 +1,10 @@
-import { parseJson } from '../../api/json.js';
-import { deleteQueue } from '../../api/queues.js';
-import { declareQueue, type QueueDefinition } from '../../api/topology.js';
-import { readMemberView } from '../../cluster/member-states.js';
-import { CheckFailed, Unavailable } from '../../errors.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { isStillEmpty, layoutOf, readShards } from './topology.js';
+import { parseJson } from '../../api/json.ts';
+import { deleteQueue } from '../../api/queues.ts';
+import { declareQueue, type QueueDefinition } from '../../api/topology.ts';
+import { readMemberView } from '../../cluster/member-states.ts';
+import { CheckFailed, Unavailable } from '../../errors.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { isStillEmpty, layoutOf, readShards } from './topology.ts';
 
 /**
  * A node that missed the deletion of a quorum shard keeps a replica, which could overwrite the next queue of that name.

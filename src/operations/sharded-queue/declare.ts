@@ -1,23 +1,23 @@
-import { parseJson, printJson } from '../../api/json.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listNodes } from '../../api/nodes.js';
-import { getOverview } from '../../api/overview.js';
-import type { Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { asRecord } from '../../api/shapes.js';
-import { deleteExchange, sameArguments } from '../../api/topology.js';
-import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { Defect } from '../../errors.js';
-import { hashExchangeType, parseShardName, shardName } from '../../queues/shards.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import { noteAbsent } from '../../runs/steps/one-side.js';
-import { commandToType } from '../../text/advice.js';
-import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
-import { withShardProgress } from './progress.js';
-import { runShardState } from './shard-state.js';
+import { parseJson, printJson } from '../../api/json.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { getOverview } from '../../api/overview.ts';
+import type { Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { deleteExchange, sameArguments } from '../../api/topology.ts';
+import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { Defect } from '../../errors.ts';
+import { hashExchangeType, parseShardName, shardName } from '../../queues/shards.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import { noteAbsent } from '../../runs/steps/one-side.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.ts';
+import { withShardProgress } from './progress.ts';
+import { runShardState } from './shard-state.ts';
 import {
   awaitEmptyShards,
   createBindings,
@@ -32,7 +32,7 @@ import {
   readTopology,
   shardingProgress,
   type Topology,
-} from './topology.js';
+} from './topology.ts';
 
 /** The exchange comes after the shards: it drops messages for as long as it has no binding. */
 const steps = [

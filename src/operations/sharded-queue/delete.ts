@@ -1,24 +1,24 @@
-import { given } from '../../api/given.js';
-import { printJson } from '../../api/json.js';
-import type { Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { type Binding, deleteExchange, exchangeBody, queueBody } from '../../api/topology.js';
-import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { CheckFailed, Defect, TimedOut } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { countMessages } from '../../queues/message-counts.js';
-import { replicasLeftBehind } from '../../queues/missing-replicas.js';
-import { hashExchangeType } from '../../queues/shards.js';
-import { isAccepted } from '../../runs/engine/consent.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import type { ClusterProcedure } from '../../runs/engine/procedure.js';
-import { noteAbsent } from '../../runs/steps/one-side.js';
-import { commandToType } from '../../text/advice.js';
-import { clearNames } from './clear-names.js';
-import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.js';
-import { type Progress, withShardProgress } from './progress.js';
-import { runShardState } from './shard-state.js';
+import { given } from '../../api/given.ts';
+import { printJson } from '../../api/json.ts';
+import type { Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { type Binding, deleteExchange, exchangeBody, queueBody } from '../../api/topology.ts';
+import { type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { CheckFailed, Defect, TimedOut } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { countMessages } from '../../queues/message-counts.ts';
+import { replicasLeftBehind } from '../../queues/missing-replicas.ts';
+import { hashExchangeType } from '../../queues/shards.ts';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import type { ClusterProcedure } from '../../runs/engine/procedure.ts';
+import { noteAbsent } from '../../runs/steps/one-side.ts';
+import { commandToType } from '../../text/advice.ts';
+import { clearNames } from './clear-names.ts';
+import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.ts';
+import { type Progress, withShardProgress } from './progress.ts';
+import { runShardState } from './shard-state.ts';
 import {
   awaitEmptyShards,
   contentOf,
@@ -34,7 +34,7 @@ import {
   readTopology,
   shardingProgress,
   type Topology,
-} from './topology.js';
+} from './topology.ts';
 
 /** The exchange goes first, so that publishers get an error. An exchange without shards would confirm and drop messages. */
 const steps = [

@@ -1,9 +1,9 @@
-import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { UsageError } from '../../errors.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
+import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../errors.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
 
 export interface ShardingRunOptions extends RunOptions {
   readonly sharding?: ShardingOptions;

@@ -1,6 +1,6 @@
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
 
 export type Progress = (done: number, total: number) => void;
 

@@ -1,6 +1,6 @@
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import { demandOneSide } from '../../runs/steps/one-side.js';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import { demandOneSide } from '../../runs/steps/one-side.ts';
 
 /** Runs a state, and pauses before or after it if the end of a partition could undo it. */
 export function runShardState(

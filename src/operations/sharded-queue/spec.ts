@@ -1,11 +1,11 @@
-import { allowing } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { clusterLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
-import { declareShardedQueue } from './declare.js';
-import { deleteShardedQueue } from './delete.js';
-import { declarationOptionsOf, deletionOptionsOf, type ShardingFlags, type ShardingPlan } from './options.js';
-import { declarationTexts, deletionTexts } from './texts.js';
+import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
+import { declareShardedQueue } from './declare.ts';
+import { deleteShardedQueue } from './delete.ts';
+import { declarationOptionsOf, deletionOptionsOf, type ShardingFlags, type ShardingPlan } from './options.ts';
+import { declarationTexts, deletionTexts } from './texts.ts';
 
 export const declareShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags> = {
   kind: 'declare-sharded-queue',

@@ -1,8 +1,8 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
-import { commandToType } from '../../text/advice.js';
-import type { ShardingPlan } from './options.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { ShardingPlan } from './options.ts';
 
 export const declarationTexts: RunTexts<ShardingPlan> = {
   course: () => 'The shards are declared first, then the exchange, then the bindings.',

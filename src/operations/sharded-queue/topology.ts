@@ -1,9 +1,9 @@
-import { parseJson } from '../../api/json.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listNodes } from '../../api/nodes.js';
-import { listPolicies } from '../../api/policies.js';
-import { deleteQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
-import { isFound, mapNotFound, noSuchVhost } from '../../api/refusals.js';
+import { parseJson } from '../../api/json.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { deleteQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.ts';
+import { isFound, mapNotFound, noSuchVhost } from '../../api/refusals.ts';
 import {
   type Binding,
   bind,
@@ -14,21 +14,21 @@ import {
   exchangeItems,
   listBindings,
   type QueueDefinition,
-} from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { joinNames } from '../../checks/finding.js';
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed, Defect, TimedOut } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { countMessages, quorumCountLagMs, totalMessages } from '../../queues/message-counts.js';
-import { allEmpty, type EmptinessRequest, judgeCount, proveEmpty, type QueueCount } from '../../queues/prove-empty.js';
-import { isServing, parseShardName } from '../../queues/shards.js';
-import { wasNamed } from '../../runs/engine/consent.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import type { ClusterProcedure } from '../../runs/engine/procedure.js';
-import { waitUntil } from '../../runs/engine/wait-until.js';
-import type { ShardingPlan, ShardLayout } from './options.js';
-import type { Progress } from './progress.js';
+} from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { joinNames } from '../../checks/finding.ts';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed, Defect, TimedOut } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { countMessages, quorumCountLagMs, totalMessages } from '../../queues/message-counts.ts';
+import { allEmpty, type EmptinessRequest, judgeCount, proveEmpty, type QueueCount } from '../../queues/prove-empty.ts';
+import { isServing, parseShardName } from '../../queues/shards.ts';
+import { wasNamed } from '../../runs/engine/consent.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import type { ClusterProcedure } from '../../runs/engine/procedure.ts';
+import { waitUntil } from '../../runs/engine/wait-until.ts';
+import type { ShardingPlan, ShardLayout } from './options.ts';
+import type { Progress } from './progress.ts';
 
 // Reads and changes the objects of a sharded queue. Each change looks at the cluster first, so it can be repeated.
 

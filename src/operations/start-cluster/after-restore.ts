@@ -1,17 +1,17 @@
-import { joinNames } from '../../checks/finding.js';
-import { withOtherGroups } from '../../checks/inventory/raft-groups.js';
-import { majorityOf } from '../../checks/survey/queue-copies.js';
-import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.js';
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, CliError, TimedOut } from '../../errors.js';
-import { runAsKeeper } from '../../machines/broker/broker-scripts.js';
-import { isDown } from '../../machines/broker/broker-service.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import type { NodeContext } from '../../runs/engine/node-turn.js';
-import { isRetryableAfterStart, waitUntil } from '../../runs/engine/wait-until.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
+import { joinNames } from '../../checks/finding.ts';
+import { withOtherGroups } from '../../checks/inventory/raft-groups.ts';
+import { majorityOf } from '../../checks/survey/queue-copies.ts';
+import { type RestoredStart, type StartOrder, type StoppedNode, startOrder } from '../../checks/survey/start-order.ts';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, CliError, TimedOut } from '../../errors.ts';
+import { runAsKeeper } from '../../machines/broker/broker-scripts.ts';
+import { isDown } from '../../machines/broker/broker-service.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import type { NodeContext } from '../../runs/engine/node-turn.ts';
+import { isRetryableAfterStart, waitUntil } from '../../runs/engine/wait-until.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
 
 export interface StartPlan extends Plan {
   /** The nodes wait for each other, so they start in parallel. */

@@ -1,8 +1,8 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
-import type { StartingNode } from '../../checks/survey/start-order.js';
-import { isMachineFailure } from '../../runs/reach/unreachable.js';
-import { commandToType } from '../../text/advice.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { inspectMachine } from '../../checks/survey/joining-and-leaving.ts';
+import type { StartingNode } from '../../checks/survey/start-order.ts';
+import { isMachineFailure } from '../../runs/reach/unreachable.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /**
  * Warns if the cookie files that can be read differ. It neither blocks nor passes, because the settings of a node can

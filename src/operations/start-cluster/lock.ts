@@ -1,10 +1,10 @@
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CliError } from '../../errors.js';
-import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.js';
-import { lockWhileUp } from '../../runs/lock/part-time-lock.js';
-import { readLockIfUp } from '../../runs/lock/read-lock.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CliError } from '../../errors.ts';
+import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.ts';
+import { lockWhileUp } from '../../runs/lock/part-time-lock.ts';
+import { readLockIfUp } from '../../runs/lock/read-lock.ts';
 
 /** No lock that came with restored data keeps a start out, and neither does an upgrade between its hops. */
 export const startLock: LockKind = {

@@ -1,28 +1,28 @@
-import { deleteGlobalParameter } from '../../api/parameters.js';
-import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
-import { isApplicationRunning, readLocalView } from '../../checks/facts/views.js';
-import { readLogTail } from '../../checks/machine/machine-inspection.js';
-import { forceBootWarning, startChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
-import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.js';
-import type { StoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { lockParameter, planParameter } from '../../cluster/stored-runs/lock-record.js';
-import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
-import { CheckFailed, CliError, Interrupted, TimedOut } from '../../errors.js';
-import { deleteRestoreMarkers } from '../../runs/backup-files/node-data.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
-import { runJob, stopFailedBroker } from '../../runs/engine/job.js';
-import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { isRetryableAfterStart, waitUntil, withTimeLimit } from '../../runs/engine/wait-until.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import { preflight } from '../../runs/planning/preflight.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import { type NodePlan, withoutPackages } from '../../runs/records/plan.js';
-import { release } from '../../runs/steps/after-nodes.js';
-import { verify } from '../../runs/steps/verify.js';
-import { commandToType } from '../../text/advice.js';
-import { launchStartJobs, stopEnd, stopStatus } from '../stop-cluster/rollback.js';
-import { deleteStopRecord } from '../stop-cluster/stop-record.js';
+import { deleteGlobalParameter } from '../../api/parameters.ts';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.ts';
+import { isApplicationRunning, readLocalView } from '../../checks/facts/views.ts';
+import { readLogTail } from '../../checks/machine/machine-inspection.ts';
+import { forceBootWarning, startChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.ts';
+import { type StartingNode, startOrder, surveyStartingNode } from '../../checks/survey/start-order.ts';
+import type { StoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import { lockParameter, planParameter } from '../../cluster/stored-runs/lock-record.ts';
+import { diagnoseNode } from '../../diagnosis/diagnose-node.ts';
+import { CheckFailed, CliError, Interrupted, TimedOut } from '../../errors.ts';
+import { deleteRestoreMarkers } from '../../runs/backup-files/node-data.ts';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
+import { runJob, stopFailedBroker } from '../../runs/engine/job.ts';
+import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { isRetryableAfterStart, waitUntil, withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { lockedBy } from '../../runs/lock/run-lock.ts';
+import { preflight } from '../../runs/planning/preflight.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import { type NodePlan, withoutPackages } from '../../runs/records/plan.ts';
+import { release } from '../../runs/steps/after-nodes.ts';
+import { verify } from '../../runs/steps/verify.ts';
+import { commandToType } from '../../text/advice.ts';
+import { launchStartJobs, stopEnd, stopStatus } from '../stop-cluster/rollback.ts';
+import { deleteStopRecord } from '../stop-cluster/stop-record.ts';
 import {
   allowBootAlone,
   awaitElections,
@@ -30,9 +30,9 @@ import {
   restoredOrder,
   revokeBootAlone,
   type StartPlan,
-} from './after-restore.js';
-import { cookieWarnings } from './cookies.js';
-import { isRestoredLock } from './lock.js';
+} from './after-restore.ts';
+import { cookieWarnings } from './cookies.ts';
+import { isRestoredLock } from './lock.ts';
 
 /** A node's progress in start-cluster. It comes from the node tools, because the other nodes may be down. */
 export interface StartFacts {

@@ -1,11 +1,11 @@
-import { nodeOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import { openMachines } from '../../runs/reach/open-run-nodes.js';
-import type { StartPlan } from './after-restore.js';
-import { startLock } from './lock.js';
-import { startCluster } from './procedure.js';
-import { startTexts } from './texts.js';
+import { nodeOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { openMachines } from '../../runs/reach/open-run-nodes.ts';
+import type { StartPlan } from './after-restore.ts';
+import { startLock } from './lock.ts';
+import { startCluster } from './procedure.ts';
+import { startTexts } from './texts.ts';
 
 export const startClusterSpec: OperationSpec<StartPlan, OperationFlags> = {
   kind: 'start-cluster',

@@ -1,7 +1,7 @@
-import { counted } from '../../format/prose.js';
-import { nodesToDo, oneAtATime, type RunTexts, withUnaffected } from '../../runs/progress/run-texts.js';
-import { everyNode, noRecordHint } from '../stop-cluster/texts.js';
-import type { StartPlan } from './after-restore.js';
+import { counted } from '../../format/prose.ts';
+import { nodesToDo, oneAtATime, type RunTexts, withUnaffected } from '../../runs/progress/run-texts.ts';
+import { everyNode, noRecordHint } from '../stop-cluster/texts.ts';
+import type { StartPlan } from './after-restore.ts';
 
 export const startTexts: RunTexts<StartPlan> = {
   subject: (plan) =>

@@ -1,15 +1,15 @@
-import { systemClock } from '../../async/clock.js';
-import { joinNames } from '../../checks/finding.js';
-import { consumerTexts, listLiveConsumers, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { asUnknown } from '../../errors.js';
+import { systemClock } from '../../async/clock.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { consumerTexts, listLiveConsumers, readExposure, stillMissing } from '../../checks/survey/exposed-consumers.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { asUnknown } from '../../errors.ts';
 import {
   awaitCancelled,
   awaitConsumers,
   closeConnections,
   returningEarly,
   sparedText,
-} from '../../runs/steps/reconnect-consumers.js';
+} from '../../runs/steps/reconnect-consumers.ts';
 
 interface StopInput {
   readonly cluster: Cluster;

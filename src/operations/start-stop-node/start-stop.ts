@@ -1,41 +1,41 @@
-import { printJson } from '../../api/json.js';
-import { stopwatch, systemClock } from '../../async/clock.js';
-import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
-import { isApplicationRunning } from '../../checks/facts/views.js';
-import { joinNames, messageOf, queueName } from '../../checks/finding.js';
-import { listRepairable } from '../../checks/inventory/ask-node.js';
-import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.js';
-import { readLogTail } from '../../checks/machine/machine-inspection.js';
-import { deletedMetadata } from '../../checks/machine/metadata-files.js';
-import { brokerFindings } from '../../checks/preflight/reach.js';
-import { type CriticalQueue, quorumCritical, quorumCriticalByTool } from '../../checks/queue-health/quorum.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { mayStartDuringRun } from '../../cluster/stored-runs/lock-record.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { ToolCannotConnect } from '../../cluster/tool-connection.js';
-import { diagnoseNode } from '../../diagnosis/diagnose-node.js';
-import { concernsCluster, explanation, type Incident } from '../../diagnosis/incident.js';
-import { asUnknown, CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.js';
-import type { Result } from '../../format/result.js';
-import { slowBootWarning } from '../../machines/broker/boot-time.js';
+import { printJson } from '../../api/json.ts';
+import { stopwatch, systemClock } from '../../async/clock.ts';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.ts';
+import { isApplicationRunning } from '../../checks/facts/views.ts';
+import { joinNames, messageOf, queueName } from '../../checks/finding.ts';
+import { listRepairable } from '../../checks/inventory/ask-node.ts';
+import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.ts';
+import { readLogTail } from '../../checks/machine/machine-inspection.ts';
+import { deletedMetadata } from '../../checks/machine/metadata-files.ts';
+import { brokerFindings } from '../../checks/preflight/reach.ts';
+import { type CriticalQueue, quorumCritical, quorumCriticalByTool } from '../../checks/queue-health/quorum.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { mayStartDuringRun } from '../../cluster/stored-runs/lock-record.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { ToolCannotConnect } from '../../cluster/tool-connection.ts';
+import { diagnoseNode } from '../../diagnosis/diagnose-node.ts';
+import { concernsCluster, explanation, type Incident } from '../../diagnosis/incident.ts';
+import { asUnknown, CheckFailed, Interrupted, NotPermitted, TimedOut, Unavailable } from '../../errors.ts';
+import type { Result } from '../../format/result.ts';
+import { slowBootWarning } from '../../machines/broker/boot-time.ts';
 import {
   type BrokerProbe,
   isDown,
   isKnownDown,
   uncleanStop,
   unverifiedMessage,
-} from '../../machines/broker/broker-service.js';
-import { readLockIfUp } from '../../runs/lock/read-lock.js';
-import { lockedBy } from '../../runs/lock/run-lock.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import { chooseEngine } from '../../runs/reach/by-engine.js';
-import { openOutsiders } from '../../runs/reach/open-members.js';
-import { fullName } from '../../runs/reach/open-run-nodes.js';
-import { reachThroughAnyMember } from '../../runs/reach/reach-cluster.js';
-import { openRunsOf, stateDirectory } from '../../runs/records/journal.js';
-import { commandToType } from '../../text/advice.js';
-import { announceConsumers } from './cancelled-consumers.js';
-import { assertNoBacklog, assertStopIsSafe } from './stop-checks.js';
+} from '../../machines/broker/broker-service.ts';
+import { readLockIfUp } from '../../runs/lock/read-lock.ts';
+import { lockedBy } from '../../runs/lock/run-lock.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { chooseEngine } from '../../runs/reach/by-engine.ts';
+import { openOutsiders } from '../../runs/reach/open-members.ts';
+import { fullName } from '../../runs/reach/open-run-nodes.ts';
+import { reachThroughAnyMember } from '../../runs/reach/reach-cluster.ts';
+import { openRunsOf, stateDirectory } from '../../runs/records/journal.ts';
+import { commandToType } from '../../text/advice.ts';
+import { announceConsumers } from './cancelled-consumers.ts';
+import { assertNoBacklog, assertStopIsSafe } from './stop-checks.ts';
 
 /** The input of the `start-node` and `stop-node` commands. */
 export interface BrokerCommandInput {

@@ -1,22 +1,22 @@
 // The checks of a run's plan that concern `stop-node`, which also works without HTTP and for a node that is no member.
 
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { listNodes } from '../../api/nodes.js';
-import { runningVersion } from '../../checks/facts/node-queries.js';
-import { backlogBlockers } from '../../checks/preflight/backlog.js';
-import { findBootRefusals, withoutTransientQueues } from '../../checks/preflight/boot-refusals.js';
-import { findDeadLetterBlocker, hasReplicaOn } from '../../checks/preflight/dead-letters.js';
-import { federation } from '../../checks/preflight/federation.js';
-import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.js';
-import type { BrokerProbe } from '../../machines/broker/broker-service.js';
-import { type OperationFlags, overridesOf } from '../../runs/options/operation-flags.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { hasKhepri } from '../../versions/khepri.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { runningVersion } from '../../checks/facts/node-queries.ts';
+import { backlogBlockers } from '../../checks/preflight/backlog.ts';
+import { findBootRefusals, withoutTransientQueues } from '../../checks/preflight/boot-refusals.ts';
+import { findDeadLetterBlocker, hasReplicaOn } from '../../checks/preflight/dead-letters.ts';
+import { federation } from '../../checks/preflight/federation.ts';
+import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown, CheckFailed, CliError, Interrupted } from '../../errors.ts';
+import type { BrokerProbe } from '../../machines/broker/broker-service.ts';
+import { type OperationFlags, overridesOf } from '../../runs/options/operation-flags.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
 
 interface StopInput {
   readonly cluster: Cluster;

@@ -1,12 +1,12 @@
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { CliError } from '../../errors.js';
-import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.js';
-import { lockWhileUp } from '../../runs/lock/part-time-lock.js';
-import { readLockIfUp, readWorkingParentLock } from '../../runs/lock/read-lock.js';
-import { openMachines } from '../../runs/reach/open-run-nodes.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import type { RecordedRun } from '../../runs/records/journal.js';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { CliError } from '../../errors.ts';
+import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.ts';
+import { lockWhileUp } from '../../runs/lock/part-time-lock.ts';
+import { readLockIfUp, readWorkingParentLock } from '../../runs/lock/read-lock.ts';
+import { openMachines } from '../../runs/reach/open-run-nodes.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import type { RecordedRun } from '../../runs/records/journal.ts';
 
 /** A stopped cluster cannot show a lock. Instead, each machine has a stop record, which starting the cluster removes. */
 export const stopLock: LockKind = {

@@ -1,31 +1,31 @@
-import { viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
-import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.js';
-import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
-import { majorityOf } from '../../checks/survey/queue-copies.js';
-import type { StopRecord } from '../../checks/survey/stopped-machine.js';
-import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
-import { thisOwner } from '../../cluster/stored-runs/lock-record.js';
-import { asUnknown } from '../../errors.js';
+import { viewFrom, viewWithPartitions } from '../../checks/facts/views.ts';
+import { stopChecks, unknownMembersWarning } from '../../checks/preflight/stop-and-start.ts';
+import { notChecked, type Verdict } from '../../checks/preflight/verdict.ts';
+import { majorityOf } from '../../checks/survey/queue-copies.ts';
+import type { StopRecord } from '../../checks/survey/stopped-machine.ts';
+import type { MemberSurvey, Survey } from '../../checks/survey/survey.ts';
+import { thisOwner } from '../../cluster/stored-runs/lock-record.ts';
+import { asUnknown } from '../../errors.ts';
 import {
   checkBrokerDown,
   isDown,
   isKnownDown,
   uncleanStop,
   unverifiedMessage,
-} from '../../machines/broker/broker-service.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
-import { runJob } from '../../runs/engine/job.js';
-import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { withTimeLimit } from '../../runs/engine/wait-until.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { release } from '../../runs/steps/after-nodes.js';
-import { saveInitialDefinitions } from '../../runs/steps/before-nodes.js';
-import { assertNoBacklog } from '../../runs/steps/count-backlog.js';
-import { commandToType } from '../../text/advice.js';
-import { stopEnd, stopRollback, stopStatus } from './rollback.js';
-import { writeStopRecord } from './stop-record.js';
+} from '../../machines/broker/broker-service.ts';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
+import { runJob } from '../../runs/engine/job.ts';
+import { type NodeContext, nodeConditions, type Turn, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { withTimeLimit } from '../../runs/engine/wait-until.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { release } from '../../runs/steps/after-nodes.ts';
+import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
+import { assertNoBacklog } from '../../runs/steps/count-backlog.ts';
+import { commandToType } from '../../text/advice.ts';
+import { stopEnd, stopRollback, stopStatus } from './rollback.ts';
+import { writeStopRecord } from './stop-record.ts';
 
 /** A node's progress in stop-cluster. It comes from its machine, because the other nodes may be down. */
 export interface StopFacts {

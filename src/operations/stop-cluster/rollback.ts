@@ -1,15 +1,15 @@
-import { isApplicationRunning } from '../../checks/facts/views.js';
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { CliError } from '../../errors.js';
-import { isDown } from '../../machines/broker/broker-service.js';
-import { type Engine, Paused } from '../../runs/engine/engine.js';
-import { jobName, runJob } from '../../runs/engine/job.js';
-import { nodeContext } from '../../runs/engine/node-turn.js';
-import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../../runs/engine/procedure.js';
-import type { NodeStatus } from '../../runs/progress/status-text.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { deleteStopRecord } from './stop-record.js';
+import { isApplicationRunning } from '../../checks/facts/views.ts';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { CliError } from '../../errors.ts';
+import { isDown } from '../../machines/broker/broker-service.ts';
+import { type Engine, Paused } from '../../runs/engine/engine.ts';
+import { jobName, runJob } from '../../runs/engine/job.ts';
+import { nodeContext } from '../../runs/engine/node-turn.ts';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../../runs/engine/procedure.ts';
+import type { NodeStatus } from '../../runs/progress/status-text.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { deleteStopRecord } from './stop-record.ts';
 
 /** Restarts a node that this run stopped or found half stopped. A node that was down before the run stays down. */
 export async function stopRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

@@ -1,11 +1,11 @@
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.js';
-import { openMachines } from '../../runs/reach/open-run-nodes.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { stopLock } from './lock.js';
-import { stopCluster } from './procedure.js';
-import { stopTexts } from './texts.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { openMachines } from '../../runs/reach/open-run-nodes.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { stopLock } from './lock.ts';
+import { stopCluster } from './procedure.ts';
+import { stopTexts } from './texts.ts';
 
 export const stopClusterSpec: OperationSpec<Plan, OperationFlags> = {
   kind: 'stop-cluster',

@@ -1,8 +1,8 @@
-import { type StopRecord, stopRecordPlace } from '../../checks/survey/stopped-machine.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import { wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
-import { runAsOwner } from '../../ssh/sudo.js';
+import { type StopRecord, stopRecordPlace } from '../../checks/survey/stopped-machine.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import { wrapAsKeeper } from '../../machines/broker/broker-scripts.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
 
 /** Writes the record atomically. Throws CheckFailed and the errors of `runAsOwner`. */
 export const writeStopRecord = (member: Member, record: StopRecord): Promise<void> =>

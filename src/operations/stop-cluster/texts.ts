@@ -1,8 +1,8 @@
-import type { StopKind } from '../../cluster/stored-runs/run-kind.js';
-import { counted } from '../../format/prose.js';
-import { leadersText, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { commandToType } from '../../text/advice.js';
+import type { StopKind } from '../../cluster/stored-runs/run-kind.ts';
+import { counted } from '../../format/prose.ts';
+import { leadersText, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { commandToType } from '../../text/advice.ts';
 
 export const stopTexts: RunTexts = {
   subject: oneAtATime,

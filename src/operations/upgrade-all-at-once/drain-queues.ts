@@ -1,14 +1,14 @@
-import { askNodeToolOrThrow } from '../../checks/facts/node-queries.js';
-import { queueName } from '../../checks/finding.js';
-import { raisedAlarms } from '../../checks/nodes/resources.js';
-import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
-import { type CountedQueue, totalMessages } from '../../queues/message-counts.js';
-import { isAccepted } from '../../runs/engine/consent.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import { type Poll, waitUntil } from '../../runs/engine/wait-until.js';
-import { machineContext } from './outage.js';
+import { askNodeToolOrThrow } from '../../checks/facts/node-queries.ts';
+import { queueName } from '../../checks/finding.ts';
+import { raisedAlarms } from '../../checks/nodes/resources.ts';
+import { filledQueues, queuesWithLengths } from '../../checks/preflight/all-at-once.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, TimedOut } from '../../errors.ts';
+import { type CountedQueue, totalMessages } from '../../queues/message-counts.ts';
+import { isAccepted } from '../../runs/engine/consent.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import { type Poll, waitUntil } from '../../runs/engine/wait-until.ts';
+import { machineContext } from './outage.ts';
 
 /**
  * Blocks all publishers, and waits until the consumers have emptied the queues. A disk alarm on one node blocks the

@@ -1,13 +1,13 @@
-import { getGlobalParameter } from '../../api/parameters.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.js';
-import { CliError } from '../../errors.js';
-import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.js';
-import { OutageLock, readOutageLock, readOutagePlan } from '../../runs/lock/outage-lock.js';
-import { type LockSnapshot, readParentLock, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.js';
-import { discoverMembers } from '../../runs/reach/open-run-nodes.js';
-import { mayBeUnreachable } from '../../runs/reach/unreachable.js';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import { lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.ts';
+import { CliError } from '../../errors.ts';
+import { clusterLock, type LockKind } from '../../runs/lock/lock-kind.ts';
+import { OutageLock, readOutageLock, readOutagePlan } from '../../runs/lock/outage-lock.ts';
+import { type LockSnapshot, readParentLock, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.ts';
+import { discoverMembers } from '../../runs/reach/open-run-nodes.ts';
+import { mayBeUnreachable } from '../../runs/reach/unreachable.ts';
 
 /** The lock is in the cluster while that serves, and on the machines during the outage. */
 export const lockAroundOutage: LockKind = {

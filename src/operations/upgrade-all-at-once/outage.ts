@@ -1,24 +1,24 @@
-import { startOrder } from '../../checks/survey/start-order.js';
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { NodeState } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.js';
-import { uncleanStop } from '../../machines/broker/broker-service.js';
-import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.js';
-import { jobName, runJob } from '../../runs/engine/job.js';
-import { hasReachedPhase, inspectNode } from '../../runs/engine/node-facts.js';
-import { type NodeContext, performStep, type Step } from '../../runs/engine/node-turn.js';
-import { isRetryableAfterStart } from '../../runs/engine/wait-until.js';
-import { OutageLock } from '../../runs/lock/outage-lock.js';
-import type { NodePlan } from '../../runs/records/plan.js';
-import { backup } from '../../runs/rolling/backup-step.js';
-import { assertNoDowngrade } from '../../runs/rolling/health-gates.js';
-import { contextOf } from '../../runs/rolling/rollback.js';
-import { awaitBoot, checkBrokerDown, proveDown, start, unmaskPackageUnit } from '../../runs/rolling/stop-and-start.js';
-import { stageAgain } from '../../runs/steps/before-nodes.js';
-import { hasDataCopy, wantsDataCopy } from '../../runs/steps/data-copy.js';
-import { install } from '../rolling-upgrade/install.js';
-import { launchStartJobs } from '../stop-cluster/rollback.js';
-import { deleteStopRecord } from '../stop-cluster/stop-record.js';
+import { startOrder } from '../../checks/survey/start-order.ts';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import type { NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed, CliError, Defect, Interrupted, Locked } from '../../errors.ts';
+import { uncleanStop } from '../../machines/broker/broker-service.ts';
+import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
+import { jobName, runJob } from '../../runs/engine/job.ts';
+import { hasReachedPhase, inspectNode } from '../../runs/engine/node-facts.ts';
+import { type NodeContext, performStep, type Step } from '../../runs/engine/node-turn.ts';
+import { isRetryableAfterStart } from '../../runs/engine/wait-until.ts';
+import { OutageLock } from '../../runs/lock/outage-lock.ts';
+import type { NodePlan } from '../../runs/records/plan.ts';
+import { backup } from '../../runs/rolling/backup-step.ts';
+import { assertNoDowngrade } from '../../runs/rolling/health-gates.ts';
+import { contextOf } from '../../runs/rolling/rollback.ts';
+import { awaitBoot, checkBrokerDown, proveDown, start, unmaskPackageUnit } from '../../runs/rolling/stop-and-start.ts';
+import { stageAgain } from '../../runs/steps/before-nodes.ts';
+import { hasDataCopy, wantsDataCopy } from '../../runs/steps/data-copy.ts';
+import { install } from '../rolling-upgrade/install.ts';
+import { launchStartJobs } from '../stop-cluster/rollback.ts';
+import { deleteStopRecord } from '../stop-cluster/stop-record.ts';
 
 /** Stops every broker that runs the old version, in the planned order. Calls `touch` before it changes a node. */
 export async function stopAll(engine: Engine, touch: (node: string) => void): Promise<void> {

@@ -1,32 +1,32 @@
-import { withSettingsFile } from '../../checks/preflight/advised-settings.js';
-import { onMachineOf } from '../../checks/preflight/all-at-once.js';
-import { withPrefetchWays } from '../../checks/preflight/global-prefetch.js';
-import { initialProgress, type MemberSurvey, type Survey } from '../../checks/survey/survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunNodes } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CliError, Locked } from '../../errors.js';
-import { type Engine, runClusterState } from '../../runs/engine/engine.js';
-import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.js';
-import { nodeConditions, turnRunner } from '../../runs/engine/node-turn.js';
-import type { PlanResult, Procedure } from '../../runs/engine/procedure.js';
-import { makePlan } from '../../runs/planning/preflight.js';
-import { type NodePlan, nothingToDo } from '../../runs/records/plan.js';
-import { comparePlugins } from '../../runs/rolling/compare-plugins.js';
-import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../runs/rolling/health-gates.js';
-import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.js';
-import { releaseUpgradedNode } from '../../runs/steps/after-nodes.js';
-import { holdPackages, saveInitialDefinitions, stagePackages } from '../../runs/steps/before-nodes.js';
-import { assertNoBacklog } from '../../runs/steps/count-backlog.js';
-import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.js';
-import { noteFlows, noteStop } from '../../runs/steps/watch-flows.js';
-import { passTrial } from '../../runs/trial/upgrade-trial.js';
-import { dropUnusedPolicies, keepDefaults, withKeptDefaults } from '../rolling-upgrade/keep-defaults.js';
-import { leftoverHoldWarnings } from '../rolling-upgrade/leftover-holds.js';
-import { rollingUpgrade } from '../rolling-upgrade/procedure.js';
-import { isRamNode, writeStopRecords } from '../stop-cluster/procedure.js';
-import { allAtOnceChecks } from './checks.js';
-import { admitPublishers, drainQueues } from './drain-queues.js';
+import { withSettingsFile } from '../../checks/preflight/advised-settings.ts';
+import { onMachineOf } from '../../checks/preflight/all-at-once.ts';
+import { withPrefetchWays } from '../../checks/preflight/global-prefetch.ts';
+import { initialProgress, type MemberSurvey, type Survey } from '../../checks/survey/survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CliError, Locked } from '../../errors.ts';
+import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
+import { inspectNode, type NodeFacts } from '../../runs/engine/node-facts.ts';
+import { nodeConditions, turnRunner } from '../../runs/engine/node-turn.ts';
+import type { PlanResult, Procedure } from '../../runs/engine/procedure.ts';
+import { makePlan } from '../../runs/planning/preflight.ts';
+import { type NodePlan, nothingToDo } from '../../runs/records/plan.ts';
+import { comparePlugins } from '../../runs/rolling/compare-plugins.ts';
+import { assertNoDowngrade, awaitCatchup, awaitRejoin, problemOf } from '../../runs/rolling/health-gates.ts';
+import { hookAfter, hookBefore, rollingStatus } from '../../runs/rolling/procedure.ts';
+import { releaseUpgradedNode } from '../../runs/steps/after-nodes.ts';
+import { holdPackages, saveInitialDefinitions, stagePackages } from '../../runs/steps/before-nodes.ts';
+import { assertNoBacklog } from '../../runs/steps/count-backlog.ts';
+import { noteApplications, watchApplications } from '../../runs/steps/watch-applications.ts';
+import { noteFlows, noteStop } from '../../runs/steps/watch-flows.ts';
+import { passTrial } from '../../runs/trial/upgrade-trial.ts';
+import { dropUnusedPolicies, keepDefaults, withKeptDefaults } from '../rolling-upgrade/keep-defaults.ts';
+import { leftoverHoldWarnings } from '../rolling-upgrade/leftover-holds.ts';
+import { rollingUpgrade } from '../rolling-upgrade/procedure.ts';
+import { isRamNode, writeStopRecords } from '../stop-cluster/procedure.ts';
+import { allAtOnceChecks } from './checks.ts';
+import { admitPublishers, drainQueues } from './drain-queues.ts';
 import {
   type Action,
   endOutage,
@@ -36,8 +36,8 @@ import {
   perform,
   startAll,
   stopAll,
-} from './outage.js';
-import { planAllAtOnceRollback } from './rollback.js';
+} from './outage.ts';
+import { planAllAtOnceRollback } from './rollback.ts';
 
 /** Upgrades with one outage: all nodes stop, get the package and start. A node's turn only checks it afterwards. */
 export const allAtOnce: Procedure = {

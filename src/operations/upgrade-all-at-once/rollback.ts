@@ -1,24 +1,24 @@
-import { CheckFailed, CliError, Locked } from '../../errors.js';
-import { withErlangText } from '../../machines/packages/erlang-packages.js';
-import { type Engine, maySkipNode, Paused } from '../../runs/engine/engine.js';
-import { runJob } from '../../runs/engine/job.js';
-import { inspectNode } from '../../runs/engine/node-facts.js';
-import type { Procedure } from '../../runs/engine/procedure.js';
-import { ifUnreachable } from '../../runs/reach/unreachable.js';
-import { getsPackages, type NodePlan } from '../../runs/records/plan.js';
-import { awaitRejoin } from '../../runs/rolling/health-gates.js';
+import { CheckFailed, CliError, Locked } from '../../errors.ts';
+import { withErlangText } from '../../machines/packages/erlang-packages.ts';
+import { type Engine, maySkipNode, Paused } from '../../runs/engine/engine.ts';
+import { runJob } from '../../runs/engine/job.ts';
+import { inspectNode } from '../../runs/engine/node-facts.ts';
+import type { Procedure } from '../../runs/engine/procedure.ts';
+import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import { getsPackages, type NodePlan } from '../../runs/records/plan.ts';
+import { awaitRejoin } from '../../runs/rolling/health-gates.ts';
 import {
   awaitIdle,
   enterState,
   hasOldPackages,
   isOldDataIntact,
   stopRestartLoop,
-} from '../../runs/rolling/rollback.js';
-import { checkBrokerDown } from '../../runs/rolling/stop-and-start.js';
-import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../../runs/steps/data-copy.js';
-import { commandToType } from '../../text/advice.js';
-import { deleteStopRecord } from '../stop-cluster/stop-record.js';
-import { admitPublishers } from './drain-queues.js';
+} from '../../runs/rolling/rollback.ts';
+import { checkBrokerDown } from '../../runs/rolling/stop-and-start.ts';
+import { changesSeries, hasDataCopy, restoreData, wantsDataCopy } from '../../runs/steps/data-copy.ts';
+import { commandToType } from '../../text/advice.ts';
+import { deleteStopRecord } from '../stop-cluster/stop-record.ts';
+import { admitPublishers } from './drain-queues.ts';
 import {
   type Action,
   assertAllDown,
@@ -28,7 +28,7 @@ import {
   onEachMachine,
   outageLockOf,
   startAll,
-} from './outage.js';
+} from './outage.ts';
 
 /**
  * Plans an abort, which treats all nodes alike so that versions never mix. They get their old packages and data back,

@@ -1,11 +1,11 @@
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { openMachines } from '../../runs/reach/open-run-nodes.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.js';
-import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';
-import { lockAroundOutage } from './lock.js';
-import { allAtOnce } from './procedure.js';
-import { allAtOnceTexts } from './texts.js';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { openMachines } from '../../runs/reach/open-run-nodes.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.ts';
+import { rollingUpgradeSpec } from '../rolling-upgrade/spec.ts';
+import { lockAroundOutage } from './lock.ts';
+import { allAtOnce } from './procedure.ts';
+import { allAtOnceTexts } from './texts.ts';
 
 export const allAtOnceSpec: OperationSpec<Plan, UpgradeFlags> = {
   kind: 'upgrade-all-at-once',

@@ -1,6 +1,6 @@
-import { counted } from '../../format/prose.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
-import { upgradeEndText, upgradeTexts } from '../rolling-upgrade/texts.js';
+import { counted } from '../../format/prose.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
+import { upgradeEndText, upgradeTexts } from '../rolling-upgrade/texts.ts';
 
 export const allAtOnceTexts: RunTexts = {
   ...upgradeTexts,

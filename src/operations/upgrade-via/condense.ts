@@ -1,7 +1,7 @@
-import { toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import { joinQueues } from '../../checks/queue-list.js';
-import { foldWarnings } from '../../runs/migration/plan/shorten.js';
-import type { Plan } from '../../runs/records/plan.js';
+import { toStored, type Verdict } from '../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../checks/queue-list.ts';
+import { foldWarnings } from '../../runs/migration/plan/shorten.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 
 /**
  * Makes the text of a way say each warning once, instead of once for each virtual host and node. Without `--details`,

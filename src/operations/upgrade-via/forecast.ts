@@ -1,15 +1,15 @@
 // Predicts what the survey of each hop will find, so that today's plan can run the checks of later hops.
 
-import { distinctVersions } from '../../checks/nodes/versions.js';
-import type { MemberSurvey, Survey } from '../../checks/survey/survey.js';
-import { planPackages, takeSurvey } from '../../checks/survey/take-survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed, CliError } from '../../errors.js';
-import { erlangIn, isErlangPackage } from '../../machines/packages/erlang-packages.js';
-import { type InstalledPackages, type Package, rabbitVersion } from '../../machines/packages/package-manager.js';
-import { erlangReach, isErlangSupported, majorOf } from '../../versions/version-requirements.js';
+import { distinctVersions } from '../../checks/nodes/versions.ts';
+import type { MemberSurvey, Survey } from '../../checks/survey/survey.ts';
+import { planPackages, takeSurvey } from '../../checks/survey/take-survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed, CliError } from '../../errors.ts';
+import { erlangIn, isErlangPackage } from '../../machines/packages/erlang-packages.ts';
+import { type InstalledPackages, type Package, rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { erlangReach, isErlangSupported, majorOf } from '../../versions/version-requirements.ts';
 
 export interface HopForecast {
   readonly options: RunOptions;

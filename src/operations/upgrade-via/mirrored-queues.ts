@@ -1,33 +1,33 @@
 // Plans the steps that end the mirroring before the hop to 4.x.
 
-import { printJson } from '../../api/json.js';
-import { asRecord } from '../../api/shapes.js';
-import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import type { ObjectFilter } from '../../checks/features/features.js';
-import { joinNames, queueName } from '../../checks/finding.js';
-import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
-import { joinQueues } from '../../checks/queue-list.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import type { RunNodes } from '../../cluster/stored-runs/member.js';
-import { queueTypeFor, type RunOptions } from '../../cluster/stored-runs/run-options.js';
+import { printJson } from '../../api/json.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
+import type { ObjectFilter } from '../../checks/features/features.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { type Verdict, withAdvice } from '../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../checks/queue-list.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import { queueTypeFor, type RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import {
   findMirroringPolicies,
   lackWarnings,
   type MirroringPolicy,
   policyName,
-} from '../../definitions/mirroring-policies.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
-import type { MigrationRunOptions, MigrationRunPlan } from '../../runs/migration/options.js';
-import { unknownVhosts, withChoices } from '../../runs/migration/plan/choices.js';
-import { parseMigration, readMigrations } from '../../runs/migration/plan/record.js';
-import { replacedQueues } from '../../runs/migration/plan/targets.js';
-import { planRun } from '../../runs/migration/run-plan.js';
-import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.js';
-import { commandToType } from '../../text/advice.js';
-import { migrationOptions, withVersion } from './part-options.js';
-import { planRelaxedCheck } from './relaxed-check.js';
+} from '../../definitions/mirroring-policies.ts';
+import { counted } from '../../format/prose.ts';
+import { duration } from '../../format/time-text.ts';
+import type { MigrationRunOptions, MigrationRunPlan } from '../../runs/migration/options.ts';
+import { unknownVhosts, withChoices } from '../../runs/migration/plan/choices.ts';
+import { parseMigration, readMigrations } from '../../runs/migration/plan/record.ts';
+import { replacedQueues } from '../../runs/migration/plan/targets.ts';
+import { planRun } from '../../runs/migration/run-plan.ts';
+import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.ts';
+import { commandToType } from '../../text/advice.ts';
+import { migrationOptions, withVersion } from './part-options.ts';
+import { planRelaxedCheck } from './relaxed-check.ts';
 
 export interface MirroringPlan {
   readonly steps: readonly WayStep[];

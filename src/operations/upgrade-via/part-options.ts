@@ -1,9 +1,9 @@
-import { getOverview, identityColumns } from '../../api/overview.js';
-import type { Cluster, NodeVersion } from '../../cluster/cluster.js';
-import type { ConversionChoices, RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { MigrationRunOptions } from '../../runs/migration/options.js';
-import { runOptionsOf } from '../../runs/options/operation-flags.js';
-import type { Hop, MigrationStep, RestartStep } from '../../runs/records/way.js';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import type { Cluster, NodeVersion } from '../../cluster/cluster.ts';
+import type { ConversionChoices, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { MigrationRunOptions } from '../../runs/migration/options.ts';
+import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { Hop, MigrationStep, RestartStep } from '../../runs/records/way.ts';
 
 /** The options of a hop's run. Only the last hop may leave feature flags off. */
 export function hopOptions(

@@ -1,18 +1,18 @@
 // The text of a way's plan: the answers for a change review, then the steps. `--details` adds the rest.
 
-import { joinNames } from '../../checks/finding.js';
-import { khepriStall } from '../../checks/preflight/khepri.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
-import { isErlangPackage } from '../../machines/packages/erlang-packages.js';
-import type { PackageChange } from '../../machines/packages/package-manager.js';
-import { highDeliveryLimit } from '../../queues/quorum/settings.js';
-import type { Speed } from '../../runs/migration/plan/speed.js';
-import { type MigrationStep, stepTitle, type WayStep } from '../../runs/records/way.js';
-import { joinFirst } from '../../text/first-few.js';
+import { joinNames } from '../../checks/finding.ts';
+import { khepriStall } from '../../checks/preflight/khepri.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
+import { duration } from '../../format/time-text.ts';
+import { isErlangPackage } from '../../machines/packages/erlang-packages.ts';
+import type { PackageChange } from '../../machines/packages/package-manager.ts';
+import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import type { Speed } from '../../runs/migration/plan/speed.ts';
+import { type MigrationStep, stepTitle, type WayStep } from '../../runs/records/way.ts';
+import { joinFirst } from '../../text/first-few.ts';
 import {
   backupAdvice,
   confirmationLine,
@@ -23,8 +23,8 @@ import {
   timeLine,
   usualSeconds,
   versionsLine,
-} from '../rolling-upgrade/review.js';
-import { type LaterTypes, policyChanges } from './remains.js';
+} from '../rolling-upgrade/review.ts';
+import { type LaterTypes, policyChanges } from './remains.ts';
 
 export interface WayFacts {
   readonly options: RunOptions;

@@ -1,19 +1,19 @@
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { listNodes } from '../../api/nodes.js';
-import { emptyIfNotFound } from '../../api/refusals.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { PartOf } from '../../cluster/stored-runs/run-options.js';
-import { findMirroringPolicies, type MirroringPolicy } from '../../definitions/mirroring-policies.js';
-import type { RunProgress } from '../../runs/engine/procedure.js';
-import { isPartFinished } from '../../runs/lock/finished-parts.js';
-import { readClusterLock } from '../../runs/lock/read-lock.js';
-import { readMigration } from '../../runs/migration/plan/record.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import { hasRelaxedCheck } from './relaxed-check.js';
-import { readRunningVersions } from './route.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { emptyIfNotFound } from '../../api/refusals.ts';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { PartOf } from '../../cluster/stored-runs/run-options.ts';
+import { findMirroringPolicies, type MirroringPolicy } from '../../definitions/mirroring-policies.ts';
+import type { RunProgress } from '../../runs/engine/procedure.ts';
+import { isPartFinished } from '../../runs/lock/finished-parts.ts';
+import { readClusterLock } from '../../runs/lock/read-lock.ts';
+import { readMigration } from '../../runs/migration/plan/record.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { type PoliciesStep, stepTitle, type WayStep } from '../../runs/records/way.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import { hasRelaxedCheck } from './relaxed-check.ts';
+import { readRunningVersions } from './route.ts';
 
 /** Returns the progress of each step, for `status`. */
 export async function wayProgress(cluster: Cluster, { way, options }: Plan, run: string): Promise<RunProgress> {

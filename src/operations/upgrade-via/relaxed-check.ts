@@ -1,22 +1,22 @@
 // A node reads the relaxed check at each declaration, so it needs no restart. Its file serves the later starts.
 
-import type { NamedNode } from '../../checks/facts/node-queries.js';
-import { joinNames } from '../../checks/finding.js';
-import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { asUnknown, CheckFailed } from '../../errors.js';
-import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
-import type { Engine } from '../../runs/engine/engine.js';
-import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
-import { readSettings, relaxedCheckIn, relaxedCheckKey } from '../../runs/migration/plan/survey.js';
-import { hasRelaxedNodes } from '../../runs/migration/plan/vhost-plan.js';
-import type { RelaxStep } from '../../runs/records/way.js';
-import { runToolOrThrow } from '../../runs/steps/node-tool.js';
-import { settingFileName } from '../../text/advice.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { addSettingsFile } from '../rolling-restart/add-settings.js';
-import { compareSettings } from '../rolling-restart/settings-plan.js';
+import type { NamedNode } from '../../checks/facts/node-queries.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { asUnknown, CheckFailed } from '../../errors.ts';
+import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
+import type { Engine } from '../../runs/engine/engine.ts';
+import { relaxCheck } from '../../runs/migration/plan/client-checks.ts';
+import { readSettings, relaxedCheckIn, relaxedCheckKey } from '../../runs/migration/plan/survey.ts';
+import { hasRelaxedNodes } from '../../runs/migration/plan/vhost-plan.ts';
+import type { RelaxStep } from '../../runs/records/way.ts';
+import { runToolOrThrow } from '../../runs/steps/node-tool.ts';
+import { settingFileName } from '../../text/advice.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { addSettingsFile } from '../rolling-restart/add-settings.ts';
+import { compareSettings } from '../rolling-restart/settings-plan.ts';
 
 /** Returns no step if the check is on, if a file turns it off, or if rabbitctl cannot add a file on every node. */
 export async function planRelaxedCheck(

@@ -1,16 +1,16 @@
 // What a finished way leaves to the operator.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.js';
-import { joinNames } from '../../checks/finding.js';
-import { asUnknown } from '../../errors.js';
-import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.js';
-import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
-import { remainsHeading } from '../../runs/progress/outage-text.js';
-import type { Plan } from '../../runs/records/plan.js';
-import type { PolicyId, WayStep } from '../../runs/records/way.js';
-import { commandToType, lines, settingFileName } from '../../text/advice.js';
-import { joinFirst } from '../../text/first-few.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { asUnknown } from '../../errors.ts';
+import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
+import { relaxCheck } from '../../runs/migration/plan/client-checks.ts';
+import { remainsHeading } from '../../runs/progress/outage-text.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import type { PolicyId, WayStep } from '../../runs/records/way.ts';
+import { commandToType, lines, settingFileName } from '../../text/advice.ts';
+import { joinFirst } from '../../text/first-few.ts';
 
 /** The last lines of a run, or undefined if nothing remains. */
 export async function whatRemains(api: ManagementApi, { way, options }: Plan): Promise<string | undefined> {

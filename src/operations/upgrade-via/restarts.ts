@@ -1,13 +1,13 @@
 // Plans the restarts that a way needs besides its hops.
 import { basename } from 'node:path';
-import { readSettingsFile } from '../../checks/survey/settings-file.js';
-import type { Survey } from '../../checks/survey/survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { type PlannedSettings, plannedSettingsOf, readSettings } from '../../runs/migration/plan/survey.js';
-import type { FlagsStep, Hop, RestartStep } from '../../runs/records/way.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { pluginsOf } from '../../versions/config-rules.js';
-import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
+import { readSettingsFile } from '../../checks/survey/settings-file.ts';
+import type { Survey } from '../../checks/survey/survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { type PlannedSettings, plannedSettingsOf, readSettings } from '../../runs/migration/plan/survey.ts';
+import type { FlagsStep, Hop, RestartStep } from '../../runs/records/way.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { pluginsOf } from '../../versions/config-rules.ts';
+import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.ts';
 
 /** Returns the settings in the file of `--put` that matter to a migration. Throws the errors of `readSettingsFile`. */
 export function settingsForMigration(put: string | undefined): PlannedSettings {

@@ -1,14 +1,14 @@
 // Puts the advised settings and a corrected boot file into an order that works.
 
-import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.js';
-import { mirrorSync } from '../../checks/preflight/cluster-health.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Survey } from '../../checks/survey/survey.js';
-import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { relaxCheck } from '../../runs/migration/plan/client-checks.js';
-import { lines } from '../../text/advice.js';
-import { rolloutByUpgrade } from '../rolling-upgrade/plan.js';
+import { type Rollout, restartWith } from '../../checks/preflight/advised-settings.ts';
+import { mirrorSync } from '../../checks/preflight/cluster-health.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Survey } from '../../checks/survey/survey.ts';
+import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { relaxCheck } from '../../runs/migration/plan/client-checks.ts';
+import { lines } from '../../text/advice.ts';
+import { rolloutByUpgrade } from '../rolling-upgrade/plan.ts';
 
 const correctsBootFile = ({ rule }: Verdict): boolean => rule === 'boot-file';
 

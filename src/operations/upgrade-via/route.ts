@@ -1,10 +1,10 @@
-import { askEach, type NamedNode, runningVersion } from '../../checks/facts/node-queries.js';
-import { distinctVersions } from '../../checks/nodes/versions.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { isRelease, rabbitVersion } from '../../machines/packages/package-manager.js';
-import { availableVersions } from '../../machines/packages/package-systems.js';
-import { compareVersions, seriesOf } from '../../versions/capabilities.js';
-import { checkUpgradePath, legalChain, newestKnownPatch } from '../../versions/upgrade-path.js';
+import { askEach, type NamedNode, runningVersion } from '../../checks/facts/node-queries.ts';
+import { distinctVersions } from '../../checks/nodes/versions.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { isRelease, rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { availableVersions } from '../../machines/packages/package-systems.ts';
+import { compareVersions, seriesOf } from '../../versions/capabilities.ts';
+import { checkUpgradePath, legalChain, newestKnownPatch } from '../../versions/upgrade-path.ts';
 
 /** The versions that the members run, lowest first. */
 export interface RunningVersions {

@@ -1,13 +1,13 @@
-import type { OperationSpec } from '../../runs/engine/operation-spec.js';
-import { parentLock } from '../../runs/lock/lock-kind.js';
-import { openAllMembers } from '../../runs/reach/open-run-nodes.js';
-import type { Plan } from '../../runs/records/plan.js';
-import { migrateQueuesSpec } from '../migrate-queues/spec.js';
-import { filesOfPut, rollingRestartSpec } from '../rolling-restart/spec.js';
-import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.js';
-import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';
-import { upgradeVia } from './procedure.js';
-import { upgradeViaTexts } from './texts.js';
+import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { parentLock } from '../../runs/lock/lock-kind.ts';
+import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
+import type { Plan } from '../../runs/records/plan.ts';
+import { migrateQueuesSpec } from '../migrate-queues/spec.ts';
+import { filesOfPut, rollingRestartSpec } from '../rolling-restart/spec.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from '../rolling-upgrade/options.ts';
+import { rollingUpgradeSpec } from '../rolling-upgrade/spec.ts';
+import { upgradeVia } from './procedure.ts';
+import { upgradeViaTexts } from './texts.ts';
 
 export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
   kind: 'upgrade-via',

@@ -1,8 +1,8 @@
-import { counted } from '../../format/prose.js';
-import type { RunTexts } from '../../runs/progress/run-texts.js';
-import { turnText } from '../../runs/rolling/texts.js';
-import { upgradeTexts } from '../rolling-upgrade/texts.js';
-import { condense } from './condense.js';
+import { counted } from '../../format/prose.ts';
+import type { RunTexts } from '../../runs/progress/run-texts.ts';
+import { turnText } from '../../runs/rolling/texts.ts';
+import { upgradeTexts } from '../rolling-upgrade/texts.ts';
+import { condense } from './condense.ts';
 
 export const upgradeViaTexts: RunTexts = {
   ...upgradeTexts,

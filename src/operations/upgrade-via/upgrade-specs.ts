@@ -1,12 +1,12 @@
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { RunConsole } from '../../runs/engine/engine.js';
-import { readParentLock } from '../../runs/lock/read-lock.js';
-import { runsOf } from '../../runs/records/journal.js';
-import type { UpgradeKind } from '../rolling-upgrade/options.js';
-import { rollingUpgradeSpec } from '../rolling-upgrade/spec.js';
-import { lockAroundOutage } from '../upgrade-all-at-once/lock.js';
-import { allAtOnceSpec } from '../upgrade-all-at-once/spec.js';
-import { upgradeViaSpec } from './spec.js';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunConsole } from '../../runs/engine/engine.ts';
+import { readParentLock } from '../../runs/lock/read-lock.ts';
+import { runsOf } from '../../runs/records/journal.ts';
+import type { UpgradeKind } from '../rolling-upgrade/options.ts';
+import { rollingUpgradeSpec } from '../rolling-upgrade/spec.ts';
+import { lockAroundOutage } from '../upgrade-all-at-once/lock.ts';
+import { allAtOnceSpec } from '../upgrade-all-at-once/spec.ts';
+import { upgradeViaSpec } from './spec.ts';
 
 /** The three kinds of run that `rolling-upgrade` starts. */
 export const upgradeSpecs = {

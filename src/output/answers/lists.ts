@@ -1,6 +1,6 @@
-import { DataError } from '../../errors.js';
-import { type Term, Tuple } from '../../format/erlang/term.js';
-import { tableCell } from '../../format/table-cell.js';
+import { DataError } from '../../errors.ts';
+import { type Term, Tuple } from '../../format/erlang/term.ts';
+import { tableCell } from '../../format/table-cell.ts';
 import {
   type Answers,
   address,
@@ -27,8 +27,8 @@ import {
   texts,
   unpacked,
   type Variants,
-} from '../shapes/shape.js';
-import { entriesOf, fieldsOf, pairsAsTuples, textOf } from '../shapes/terms.js';
+} from '../shapes/shape.ts';
+import { entriesOf, fieldsOf, pairsAsTuples, textOf } from '../shapes/terms.ts';
 
 /** `{0,9,1}` becomes `AMQP 0-9-1`, and `{'MQTT',{3,1,1}}` becomes `MQTT 3-1-1`, as in the HTTP API. */
 const protocol = prepared(text, (term) => {

@@ -1,4 +1,4 @@
-import { type Term, Tuple } from '../../format/erlang/term.js';
+import { type Term, Tuple } from '../../format/erlang/term.ts';
 import {
   type Answers,
   address,
@@ -27,8 +27,8 @@ import {
   values,
   withOption,
   without,
-} from '../shapes/shape.js';
-import { entriesOf, fieldsOf, isList, pairsAsTuples, textOf } from '../shapes/terms.js';
+} from '../shapes/shape.ts';
+import { entriesOf, fieldsOf, isList, pairsAsTuples, textOf } from '../shapes/terms.ts';
 
 const listener = { ...each(text, 'node protocol purpose'), interface: address, port: integer };
 const alarms = objects(each(text, 'node resource type'));

@@ -1,5 +1,5 @@
-import { parseJson } from '../../api/json.js';
-import type { Term } from '../../format/erlang/term.js';
+import { parseJson } from '../../api/json.ts';
+import type { Term } from '../../format/erlang/term.ts';
 import {
   type Answers,
   boolean,
@@ -22,9 +22,9 @@ import {
   text,
   texts,
   type Variants,
-} from '../shapes/shape.js';
-import { fieldsOf } from '../shapes/terms.js';
-import { lockOwner } from './reports.js';
+} from '../shapes/shape.ts';
+import { fieldsOf } from '../shapes/terms.ts';
+import { lockOwner } from './reports.ts';
 
 const packages = objects(each(text, 'name version'));
 const changes = objects(each(text, 'name from to'));

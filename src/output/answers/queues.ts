@@ -1,4 +1,4 @@
-import { type Term, Tuple } from '../../format/erlang/term.js';
+import { type Term, Tuple } from '../../format/erlang/term.ts';
 import {
   type Answer,
   type Answers,
@@ -26,8 +26,8 @@ import {
   unpacked,
   values,
   withOption,
-} from '../shapes/shape.js';
-import { entriesOf, fieldsOf, isList, toData } from '../shapes/terms.js';
+} from '../shapes/shape.ts';
+import { entriesOf, fieldsOf, isList, toData } from '../shapes/terms.ts';
 
 const raftMember = {
   node_name: text,

@@ -1,4 +1,4 @@
-import type { Term } from '../../format/erlang/term.js';
+import type { Term } from '../../format/erlang/term.ts';
 import {
   type Answer,
   type Answers,
@@ -25,8 +25,8 @@ import {
   texts,
   values,
   withOption,
-} from '../shapes/shape.js';
-import { isList } from '../shapes/terms.js';
+} from '../shapes/shape.ts';
+import { isList } from '../shapes/terms.ts';
 
 export const lockOwner = object({ user: text, host: text, pid: integer });
 const used = object(each(integer, 'used limit'));

@@ -1,8 +1,8 @@
-import { parseJson } from '../../api/json.js';
-import { Atom, isProperties, type Term, Tuple } from '../../format/erlang/term.js';
-import { unknownCell } from '../../format/result.js';
-import { tableCell } from '../../format/table-cell.js';
-import { type Data, type DataObject, entriesOf, fieldsOf, isList, snakeCase, textOf, toData } from './terms.js';
+import { parseJson } from '../../api/json.ts';
+import { Atom, isProperties, type Term, Tuple } from '../../format/erlang/term.ts';
+import { unknownCell } from '../../format/result.ts';
+import { tableCell } from '../../format/table-cell.ts';
+import { type Data, type DataObject, entriesOf, fieldsOf, isList, snakeCase, textOf, toData } from './terms.ts';
 
 /** The type of a value. One declaration gives both the JSON Schema and the conversion, so that they cannot disagree. */
 export interface Shape {

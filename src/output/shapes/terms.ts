@@ -9,8 +9,8 @@ import {
   Opaque,
   type Term,
   Tuple,
-} from '../../format/erlang/term.js';
-import { tableCell } from '../../format/table-cell.js';
+} from '../../format/erlang/term.ts';
+import { tableCell } from '../../format/table-cell.ts';
 
 /** Regular JSON. Integers beyond 2^53 are bigints. */
 export type Data = string | number | bigint | boolean | null | readonly Data[] | DataObject;

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { Consumer } from '../../api/connections.js';
-import { printJson } from '../../api/json.js';
-import type { Policy, PolicyKind } from '../../api/policies.js';
-import type { Queue } from '../../api/queues.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { planLaterQueues } from './later-queues.js';
+import type { Consumer } from '../../api/connections.ts';
+import { printJson } from '../../api/json.ts';
+import type { Policy, PolicyKind } from '../../api/policies.ts';
+import type { Queue } from '../../api/queues.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { planLaterQueues } from './later-queues.ts';
 import {
   candidatesFor,
   currentPolicy,
@@ -16,7 +16,7 @@ import {
   type PolicyNeed,
   planCopies,
   withDefaults,
-} from './policies.js';
+} from './policies.ts';
 import {
   atLeastOnce,
   type Change,
@@ -26,7 +26,7 @@ import {
   highDeliveryLimit,
   mergeDefinitions,
   type Settings,
-} from './settings.js';
+} from './settings.ts';
 
 /** One virtual host, as the HTTP API lists it or a definitions file has it. */
 export interface VhostObjects {

@@ -1,4 +1,4 @@
-import { hasFeature } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.ts';
 import {
   type FullPolicy,
   fitsType,
@@ -8,8 +8,8 @@ import {
   type PolicyContext,
   type PolicyCopy,
   patternWithout,
-} from './policies.js';
-import { atLeastOnce, type ConversionTarget, convertSettings } from './settings.js';
+} from './policies.ts';
+import { atLeastOnce, type ConversionTarget, convertSettings } from './settings.ts';
 
 /**
  * Returns copies of the classic queues' policies whose pattern no `planned` copy has, as when no queue matches it today.

@@ -2,12 +2,12 @@
 // in force. The copies change nothing for classic queues, so they can be written long before the conversion.
 
 import { isDeepStrictEqual } from 'node:util';
-import { printJson } from '../../api/json.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { deletePolicy, type Policy, type PolicyKind, putPolicy } from '../../api/policies.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { patternMatches, supportsPolicyKeys } from '../policies.js';
-import { foreignKeys, type Settings } from './settings.js';
+import { printJson } from '../../api/json.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deletePolicy, type Policy, type PolicyKind, putPolicy } from '../../api/policies.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { patternMatches, supportsPolicyKeys } from '../policies.ts';
+import { foreignKeys, type Settings } from './settings.ts';
 
 /** A new policy. Its name is not in use, so deleting it undoes it. */
 export interface PolicyCopy extends FullPolicy {

@@ -1,6 +1,6 @@
 // What happens to a client that declares a converted queue again (rabbit_amqqueue: augment_declare_args and
 // assert_equivalence).
-import { hasFeature } from '../../versions/capabilities.js';
+import { hasFeature } from '../../versions/capabilities.ts';
 
 export const relaxedCheckSetting = 'quorum_queue.property_equivalence.relaxed_checks_on_redeclaration';
 

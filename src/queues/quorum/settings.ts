@@ -1,7 +1,7 @@
 // What the quorum queues of each version do with the arguments and policy keys of a classic queue. Source:
 // rabbit_quorum_queue at the release tags. test/hosts/quorum-conversion.test.ts tries the tables on real nodes.
-import { features, hasFeature, isAtLeast } from '../../versions/capabilities.js';
-import { policyKeys } from '../../versions/refusals/accepted-keys.js';
+import { features, hasFeature, isAtLeast } from '../../versions/capabilities.ts';
+import { policyKeys } from '../../versions/refusals/accepted-keys.ts';
 
 /** The arguments of a queue, or the definition of a policy. */
 export type Settings = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
-import { printJson } from '../../api/json.js';
-import { commandToType } from '../../text/advice.js';
-import { isOneEditApart } from '../../text/nearest.js';
-import type { Settings } from '../quorum/settings.js';
+import { printJson } from '../../api/json.ts';
+import { commandToType } from '../../text/advice.ts';
+import { isOneEditApart } from '../../text/nearest.ts';
+import type { Settings } from '../quorum/settings.ts';
 
 /** Returns the known argument that a name misses by one letter or by `x-`. Other unknown names may belong to a plugin or the user. */
 export const intendedArgument = (name: string): string | undefined =>

@@ -1,14 +1,14 @@
-import { type ManagementApi, path } from '../../api/management-api.js';
-import type { Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { expectObject } from '../../api/shapes.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { typeOfQueue } from '../quorum/convert.js';
-import { exactPatterns } from '../quorum/policies.js';
-import { highDeliveryLimit, type Settings } from '../quorum/settings.js';
-import { policyDefinitionOf, readVhostPolicies } from './policy.js';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import type { Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { expectObject } from '../../api/shapes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { typeOfQueue } from '../quorum/convert.ts';
+import { exactPatterns } from '../quorum/policies.ts';
+import { highDeliveryLimit, type Settings } from '../quorum/settings.ts';
+import { policyDefinitionOf, readVhostPolicies } from './policy.ts';
 
 export interface DeliveryLimit {
   readonly limit: number;

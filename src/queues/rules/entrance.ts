@@ -2,19 +2,19 @@
 // A consumer such as Celery retries by publishing to the exchange of its delivery, so the way must outlast the move.
 
 import { createHash } from 'node:crypto';
-import { AccessRefused, LoginRefused } from '../../api/errors.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listVhostPermissions, type Permission } from '../../api/permissions.js';
-import type { Policy } from '../../api/policies.js';
-import { emptyIfNotFound, isFound } from '../../api/refusals.js';
-import { bind, bindingsBetween, type DeclareArguments, declareExchange, deleteExchange } from '../../api/topology.js';
-import { CheckFailed, NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { commandToType } from '../../text/advice.js';
-import { permissionChangeText } from '../../versions/permission-changes.js';
-import { patternMatches } from '../policies.js';
-import { exactPatterns, withDefaults } from '../quorum/policies.js';
-import { hasFederationKey } from './routes.js';
+import { AccessRefused, LoginRefused } from '../../api/errors.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listVhostPermissions, type Permission } from '../../api/permissions.ts';
+import type { Policy } from '../../api/policies.ts';
+import { emptyIfNotFound, isFound } from '../../api/refusals.ts';
+import { bind, bindingsBetween, type DeclareArguments, declareExchange, deleteExchange } from '../../api/topology.ts';
+import { CheckFailed, NotPermitted } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { commandToType } from '../../text/advice.ts';
+import { permissionChangeText } from '../../versions/permission-changes.ts';
+import { patternMatches } from '../policies.ts';
+import { exactPatterns, withDefaults } from '../quorum/policies.ts';
+import { hasFederationKey } from './routes.ts';
 
 const suffix = '.rabbitctl';
 

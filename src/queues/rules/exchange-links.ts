@@ -1,11 +1,11 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listParameters, type Parameter } from '../../api/parameters.js';
-import type { Policy } from '../../api/policies.js';
-import { asRecord } from '../../api/shapes.js';
-import { exchangeItems } from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { patternMatches } from '../policies.js';
-import { hasFederationKey } from './routes.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listParameters, type Parameter } from '../../api/parameters.ts';
+import type { Policy } from '../../api/policies.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { exchangeItems } from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { patternMatches } from '../policies.ts';
+import { hasFederationKey } from './routes.ts';
 
 /** The link between a federated exchange and one of its upstreams. It holds no URI, because that has a password. */
 export interface ExchangeLink {

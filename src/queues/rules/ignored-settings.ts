@@ -1,8 +1,8 @@
 // The settings that RabbitMQ accepts for a queue, but does not put in force. Source: gather_policy_config of
 // rabbit_quorum_queue (4.4.2).
 
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Settings } from '../quorum/settings.js';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Settings } from '../quorum/settings.ts';
 
 export interface Ignored {
   /** The value that is in force instead; null for none. */

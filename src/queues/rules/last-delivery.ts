@@ -1,14 +1,14 @@
 // A quorum queue drops or dead-letters a message that is requeued after its last delivery. No client sees that beforehand.
 
-import { systemClock } from '../../async/clock.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { asUnknown } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { askQueues } from '../ask-queues.js';
-import type { Loss } from '../loss.js';
-import { type CountRequest, countMessages, totalMessages } from '../message-counts.js';
-import { type DeliveryLimit, raiseLimitAdvice } from './delivery-limit.js';
+import { systemClock } from '../../async/clock.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { asUnknown } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { askQueues } from '../ask-queues.ts';
+import type { Loss } from '../loss.ts';
+import { type CountRequest, countMessages, totalMessages } from '../message-counts.ts';
+import { type DeliveryLimit, raiseLimitAdvice } from './delivery-limit.ts';
 
 /** The first `count` messages of a queue with a delivery limit. */
 export interface Look extends DeliveryLimit {

@@ -1,16 +1,16 @@
 // Whether messages that rabbitctl sends would push older ones out of a queue.
 
-import { listQueues } from '../../api/queues.js';
-import { emptyIfNotFound } from '../../api/refusals.js';
-import { systemClock } from '../../async/clock.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Loss } from '../loss.js';
-import { countMessages, quorumCountLagMs } from '../message-counts.js';
-import { getDefinition } from './delivery-limit.js';
-import { policyDefinitionOf, readVhostPolicies } from './policy.js';
-import { factsOf, type QueueFacts, readQueueFacts, readReadySample } from './queue-facts.js';
-import { bytesIn, hasLimit, type LengthLimits, roomIn } from './room.js';
-import { queuesReachedBy, readRoutes } from './routes.js';
+import { listQueues } from '../../api/queues.ts';
+import { emptyIfNotFound } from '../../api/refusals.ts';
+import { systemClock } from '../../async/clock.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Loss } from '../loss.ts';
+import { countMessages, quorumCountLagMs } from '../message-counts.ts';
+import { getDefinition } from './delivery-limit.ts';
+import { policyDefinitionOf, readVhostPolicies } from './policy.ts';
+import { factsOf, type QueueFacts, readQueueFacts, readReadySample } from './queue-facts.ts';
+import { bytesIn, hasLimit, type LengthLimits, roomIn } from './room.ts';
+import { queuesReachedBy, readRoutes } from './routes.ts';
 
 /** True if the queue, once it is full, confirms a message and drops its oldest one. An exclusive queue keeps no backlog. */
 export const dropsOldest = (queue: LengthLimits & Pick<QueueFacts, 'definition'>): boolean =>

@@ -1,12 +1,12 @@
 // The settings that are in force for a queue. They are derived from the policies, because the statistics lag or are off.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies, type Policy } from '../../api/policies.js';
-import type { Queue } from '../../api/queues.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { typeOfQueue } from '../quorum/convert.js';
-import { currentPolicy, withDefaults } from '../quorum/policies.js';
-import { mergeDefinitions, type Settings } from '../quorum/settings.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies, type Policy } from '../../api/policies.ts';
+import type { Queue } from '../../api/queues.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { typeOfQueue } from '../quorum/convert.ts';
+import { currentPolicy, withDefaults } from '../quorum/policies.ts';
+import { mergeDefinitions, type Settings } from '../quorum/settings.ts';
 
 export interface VhostPolicies {
   readonly policies: readonly Policy[];

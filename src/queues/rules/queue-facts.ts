@@ -1,16 +1,16 @@
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { getQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { CliError, Interrupted, TimedOut } from '../../errors.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { typeOfQueue } from '../quorum/convert.js';
-import type { Settings } from '../quorum/settings.js';
-import { isServing } from '../shards.js';
-import { countColumns } from '../withheld-messages.js';
-import { deliveryLimitOf } from './delivery-limit.js';
-import { deadLetterRoute, limitOf, policyDefinitionOf, readVhostPolicies } from './policy.js';
-import { hasLimit, type LengthLimits, lengthLimitsOf, refusesExcess } from './room.js';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { getQueue, listEveryQueue, listQueues, type Queue } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { CliError, Interrupted, TimedOut } from '../../errors.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { typeOfQueue } from '../quorum/convert.ts';
+import type { Settings } from '../quorum/settings.ts';
+import { isServing } from '../shards.ts';
+import { countColumns } from '../withheld-messages.ts';
+import { deliveryLimitOf } from './delivery-limit.ts';
+import { deadLetterRoute, limitOf, policyDefinitionOf, readVhostPolicies } from './policy.ts';
+import { hasLimit, type LengthLimits, lengthLimitsOf, refusesExcess } from './room.ts';
 
 /** What a command needs to know about a queue that gives or takes messages. */
 export interface QueueFacts extends LengthLimits {

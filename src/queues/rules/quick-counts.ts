@@ -1,12 +1,12 @@
 // The two ways to a complete count of a quorum queue that do not wait for the statistics.
 
-import type { Queue } from '../../api/queues.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { askQueues, type ToolNode } from '../ask-queues.js';
-import { countQuestion } from '../message-counts.js';
-import type { Settings } from '../quorum/settings.js';
-import { hasSingleConsumer } from '../single-consumer.js';
-import { deliveryLimitOf } from './delivery-limit.js';
+import type { Queue } from '../../api/queues.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { askQueues, type ToolNode } from '../ask-queues.ts';
+import { countQuestion } from '../message-counts.ts';
+import type { Settings } from '../quorum/settings.ts';
+import { hasSingleConsumer } from '../single-consumer.ts';
+import { deliveryLimitOf } from './delivery-limit.ts';
 
 /** Counts by the name of the queue. A queue that has given no complete count is absent. */
 export type Counts = ReadonlyMap<string, number>;

@@ -1,10 +1,10 @@
 // How many messages a queue still takes, and what it does with the others.
 
-import type { Queue } from '../../api/queues.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { typeOfQueue } from '../quorum/convert.js';
-import type { Settings } from '../quorum/settings.js';
-import { limitOf } from './policy.js';
+import type { Queue } from '../../api/queues.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { typeOfQueue } from '../quorum/convert.ts';
+import type { Settings } from '../quorum/settings.ts';
+import { limitOf } from './policy.ts';
 
 export interface LengthLimits {
   /** Infinity without a limit. */

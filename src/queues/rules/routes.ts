@@ -1,9 +1,9 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies, type Policy } from '../../api/policies.js';
-import { type Binding, type Exchange, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.js';
-import type { deadLetterRoute } from './policy.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies, type Policy } from '../../api/policies.ts';
+import { type Binding, type Exchange, exchangeItems, hasVoidValue, listBindings } from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { temporaryPrefix } from '../../cluster/stored-runs/migration-objects.ts';
+import type { deadLetterRoute } from './policy.ts';
 
 /** The exchanges of a virtual host by name, without the default exchange and the temporary ones. */
 export type Routes = ReadonlyMap<string, RoutingExchange>;

@@ -1,21 +1,21 @@
 // A shovel acknowledges a message that its destination has confirmed, even if no queue has kept it.
 
 import { unescape as percentDecode } from 'node:querystring';
-import { LoginRefused } from '../../api/errors.js';
-import { getParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import { type Binding, type Exchange, sameArguments } from '../../api/topology.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { NotFound, NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { Loss } from '../loss.js';
-import { dropsOldest, excessIn, limitText, overflowLoss, roomAdvice } from './overflow.js';
-import type { QueueFacts } from './queue-facts.js';
-import { bytesIn, hasLimit } from './room.js';
-import { alternateOf, mustMatch, type Routes, reachedQueues } from './routes.js';
-import { type Evaluate, httpReader, nodeReader, type VhostReader } from './vhost-reader.js';
+import { LoginRefused } from '../../api/errors.ts';
+import { getParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { type Binding, type Exchange, sameArguments } from '../../api/topology.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { NotFound, NotPermitted } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { Loss } from '../loss.ts';
+import { dropsOldest, excessIn, limitText, overflowLoss, roomAdvice } from './overflow.ts';
+import type { QueueFacts } from './queue-facts.ts';
+import { bytesIn, hasLimit } from './room.ts';
+import { alternateOf, mustMatch, type Routes, reachedQueues } from './routes.ts';
+import { type Evaluate, httpReader, nodeReader, type VhostReader } from './vhost-reader.ts';
 
 export interface ShovelOptions {
   /** Asks a node instead of the HTTP API. */

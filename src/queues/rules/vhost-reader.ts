@@ -1,13 +1,13 @@
 // The queues and routes of a virtual host, over HTTP or from a node that has no management plugin.
 
-import type { Queue } from '../../api/queues.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { CheckFailed } from '../../errors.js';
-import { countQuestion } from '../message-counts.js';
-import type { Settings } from '../quorum/settings.js';
-import { recount } from './overflow.js';
-import { factsOf, type QueueFacts, readQueueFacts } from './queue-facts.js';
-import { type Routes, type RoutingExchange, readRoutes } from './routes.js';
+import type { Queue } from '../../api/queues.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { CheckFailed } from '../../errors.ts';
+import { countQuestion } from '../message-counts.ts';
+import type { Settings } from '../quorum/settings.ts';
+import { recount } from './overflow.ts';
+import { factsOf, type QueueFacts, readQueueFacts } from './queue-facts.ts';
+import { type Routes, type RoutingExchange, readRoutes } from './routes.ts';
 
 export interface VhostReader {
   routes(): Promise<Routes>;

@@ -2,16 +2,16 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asRecord } from '../../api/shapes.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { JsonScanner } from '../../definitions/json-scanner.js';
-import { DataError, FileError } from '../../errors.js';
-import { fileError, readingFile, writingFile } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import { isWindows } from '../../system/platform.js';
-import { commandHere, commandToType } from '../../text/advice.js';
-import { decodeText } from '../../text/text-input.js';
-import type { DataPlaces } from './data-places.js';
+import { asRecord } from '../../api/shapes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { JsonScanner } from '../../definitions/json-scanner.ts';
+import { DataError, FileError } from '../../errors.ts';
+import { fileError, readingFile, writingFile } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { isWindows } from '../../system/platform.ts';
+import { commandHere, commandToType } from '../../text/advice.ts';
+import { decodeText } from '../../text/text-input.ts';
+import type { DataPlaces } from './data-places.ts';
 
 /** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup-reference.md). Holds no secrets. */
 export interface Manifest {

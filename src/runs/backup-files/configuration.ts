@@ -1,18 +1,18 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { listNodes } from '../../api/nodes.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, Unavailable } from '../../errors.js';
-import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { script } from '../../ssh/script.js';
-import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
-import { asOwnerArgv, runAsOwner } from '../../ssh/sudo.js';
-import { figuresByTool } from '../../status/node-figures.js';
-import { writingFile } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import { commandToType } from '../../text/advice.js';
+import { listNodes } from '../../api/nodes.ts';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, Unavailable } from '../../errors.ts';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import { script } from '../../ssh/script.ts';
+import { runPastSudo } from '../../ssh/sudo/run-past-sudo.ts';
+import { asOwnerArgv, runAsOwner } from '../../ssh/sudo.ts';
+import { figuresByTool } from '../../status/node-figures.ts';
+import { writingFile } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { commandToType } from '../../text/advice.ts';
 import {
   type BackedUpNode,
   type ConfigurationFile,
@@ -20,8 +20,8 @@ import {
   hashBackupFile,
   type Manifest,
   nodeDirectory,
-} from './backup-directory.js';
-import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './verify.js';
+} from './backup-directory.ts';
+import { rethrowAsDamagedCopy, verifyConfigurationArchive } from './verify.ts';
 
 /** The source and destination of a backup. */
 export interface BackupSource {

@@ -1,8 +1,8 @@
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
 
 /** What `locate_data` (machines/broker/scripts/locate-data.sh) finds on a node's machine. */
 export interface DataPlaces {

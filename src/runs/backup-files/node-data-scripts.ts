@@ -1,5 +1,5 @@
-import { locateBroker, locateData, wrapAsKeeper } from '../../machines/broker/broker-scripts.js';
-import { script } from '../../ssh/script.js';
+import { locateBroker, locateData, wrapAsKeeper } from '../../machines/broker/broker-scripts.ts';
+import { script } from '../../ssh/script.ts';
 
 /** The shell function `holds_cookie FILE`. */
 export const holdsCookie = script('runs/backup-files/scripts/holds-cookie.sh');

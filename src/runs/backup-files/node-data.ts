@@ -1,11 +1,11 @@
 import { open, stat } from 'node:fs/promises';
-import type { Clock } from '../../async/clock.js';
-import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
-import { runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { readingFile } from '../../system/file-error.js';
-import { megabytes } from '../../text/quantities.js';
+import type { Clock } from '../../async/clock.ts';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, TimedOut } from '../../errors.ts';
+import { runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { readingFile } from '../../system/file-error.ts';
+import { megabytes } from '../../text/quantities.ts';
 import {
   appendScript,
   dataHome,
@@ -15,7 +15,7 @@ import {
   listPreviousDataScript,
   replaceDataScript,
   uploadedBytesScript,
-} from './node-data-scripts.js';
+} from './node-data-scripts.ts';
 
 /** A local archive of a node's data, and the checksum that the upload must have before it is unpacked. */
 export interface DataArchive {

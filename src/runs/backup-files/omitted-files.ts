@@ -1,6 +1,6 @@
 import { join, posix } from 'node:path';
-import type { BackedUpNode } from './backup-directory.js';
-import { readTexts } from './read-archive.js';
+import type { BackedUpNode } from './backup-directory.ts';
+import { readTexts } from './read-archive.ts';
 
 /** The files of a node that its backup lacks. */
 export interface OmittedFiles {

@@ -1,9 +1,9 @@
-import { CheckFailed } from '../../errors.js';
-import { runPastSudo } from '../../ssh/sudo/run-past-sudo.js';
-import { asOwnerArgv } from '../../ssh/sudo.js';
-import { megabytes } from '../../text/quantities.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { withTimeLimit } from '../engine/wait-until.js';
+import { CheckFailed } from '../../errors.ts';
+import { runPastSudo } from '../../ssh/sudo/run-past-sudo.ts';
+import { asOwnerArgv } from '../../ssh/sudo.ts';
+import { megabytes } from '../../text/quantities.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { withTimeLimit } from '../engine/wait-until.ts';
 
 /**
  * Runs a program that copies a node's data, and shows its progress. The program reports on stderr: `rabbitctl-size:N`

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asRecord } from '../../api/shapes.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { CheckFailed, CliError, DataError } from '../../errors.js';
-import { readingFile } from '../../system/file-error.js';
-import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './backup-directory.js';
-import { type ReadOptions, readArchive } from './read-archive.js';
+import { asRecord } from '../../api/shapes.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { CheckFailed, CliError, DataError } from '../../errors.ts';
+import { readingFile } from '../../system/file-error.ts';
+import { type BackedUpNode, type BackupFile, type ConfigurationFile, findDamagedFiles } from './backup-directory.ts';
+import { type ReadOptions, readArchive } from './read-archive.ts';
 
 // These functions verify that a backup is restorable, each by reading a whole file. They throw DataError with the file
 // and the reason, or FileError if it cannot be read.

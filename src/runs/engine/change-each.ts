@@ -1,5 +1,5 @@
-import { mapSideBySide } from '../../async/side-by-side.js';
-import type { Engine } from './engine.js';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import type { Engine } from './engine.ts';
 
 export interface EachOptions {
   /** The words before the count: `adding replicas` gives `adding replicas: 3 of 30`. */

@@ -1,13 +1,13 @@
 // What the operator has agreed to. An option `--allow-…` covers every finding of its kind, and `resume --accept` only
 // the findings that the last pause named.
 
-import { queueName } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Override } from '../../cluster/stored-runs/run-options.js';
-import type { Acceptance } from '../../errors.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
-import type { RunEvent } from '../records/event.js';
-import type { Plan } from '../records/plan.js';
+import { queueName } from '../../checks/finding.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
+import type { Acceptance } from '../../errors.ts';
+import { hideSecrets } from '../../text/hide-secrets.ts';
+import type { RunEvent } from '../records/event.ts';
+import type { Plan } from '../records/plan.ts';
 
 export type Consent = Pick<Acceptance, 'override' | 'findings'>;
 

@@ -1,19 +1,19 @@
-import type { Clock } from '../../async/clock.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import { type ClusterState, defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.js';
-import { CliError, type ErrorFacts, Interrupted, Locked } from '../../errors.js';
-import type { ClusterLock } from '../lock/run-lock.js';
-import type { DisplayStyle, RendererKind, RunCommands, Screen } from '../progress/renderer.js';
-import type { RunAddress } from '../progress/run-commands.js';
-import { isMachineFailure } from '../reach/unreachable.js';
-import type { RunEventBody } from '../records/event.js';
-import type { Plan } from '../records/plan.js';
-import type { MemberWatch } from './member-watch.js';
-import type { Stopwatch } from './open-engine.js';
-import type { OperationSpec } from './operation-spec.js';
+import type { Clock } from '../../async/clock.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { MembershipSummary } from '../../checks/survey/queue-copies.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import { type ClusterState, defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.ts';
+import { CliError, type ErrorFacts, Interrupted, Locked } from '../../errors.ts';
+import type { ClusterLock } from '../lock/run-lock.ts';
+import type { DisplayStyle, RendererKind, RunCommands, Screen } from '../progress/renderer.ts';
+import type { RunAddress } from '../progress/run-commands.ts';
+import { isMachineFailure } from '../reach/unreachable.ts';
+import type { RunEventBody } from '../records/event.ts';
+import type { Plan } from '../records/plan.ts';
+import type { MemberWatch } from './member-watch.ts';
+import type { Stopwatch } from './open-engine.ts';
+import type { OperationSpec } from './operation-spec.ts';
 
 /** The context shared by all steps of a run. */
 export interface Engine<P extends Plan = Plan> extends RunNodes {

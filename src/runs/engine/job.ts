@@ -1,9 +1,9 @@
-import { headOf } from '../../config/addresses.js';
-import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.js';
-import { localHost } from '../../ssh/local.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { type Engine, Paused } from './engine.js';
-import type { NodeContext } from './node-turn.js';
+import { headOf } from '../../config/addresses.ts';
+import { CheckFailed, CliError, TimedOut, Unavailable } from '../../errors.ts';
+import { localHost } from '../../ssh/local.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { type Engine, Paused } from './engine.ts';
+import type { NodeContext } from './node-turn.ts';
 
 /** A step that runs as a transient unit, which outlives the connection. */
 export type Job = 'stop' | 'install' | 'start' | 'way-back' | 'hook';

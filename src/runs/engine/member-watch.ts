@@ -1,15 +1,15 @@
-import { TagNeeded } from '../../api/errors.js';
-import { type ManagementApi, path } from '../../api/management-api.js';
-import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.js';
-import { isStoppedByRun, mayStartDuringRun } from '../../cluster/stored-runs/lock-record.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/stored-runs/run-kind.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { asUnknown } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { findMajority, isOfMajority } from '../reach/majority-side.js';
-import type { RunResult } from '../records/event.js';
-import type { Engine } from './engine.js';
+import { TagNeeded } from '../../api/errors.ts';
+import { type ManagementApi, path } from '../../api/management-api.ts';
+import { describeMemberFaults, type MemberView, readMemberView } from '../../cluster/member-states.ts';
+import { isStoppedByRun, mayStartDuringRun } from '../../cluster/stored-runs/lock-record.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { endsStopped, hasParts, stopsCluster, takesFailedNode } from '../../cluster/stored-runs/run-kind.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { asUnknown } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { findMajority, isOfMajority } from '../reach/majority-side.ts';
+import type { RunResult } from '../records/event.ts';
+import type { Engine } from './engine.ts';
 
 type WatchedRun = Pick<Engine, 'cluster' | 'members' | 'outsiders' | 'plan' | 'signal' | 'emit'>;
 

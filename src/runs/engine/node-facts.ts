@@ -1,12 +1,12 @@
-import { isDrained } from '../../checks/facts/views.js';
-import { isReplaced } from '../../checks/survey/survey.js';
-import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.js';
-import { hasTarget, type InstalledPackages, type PackageTarget } from '../../machines/packages/package-manager.js';
-import type { JobState } from '../../ssh/launcher.js';
-import { commandToType } from '../../text/advice.js';
-import { Paused } from './engine.js';
-import { jobName } from './job.js';
-import type { NodeContext } from './node-turn.js';
+import { isDrained } from '../../checks/facts/views.ts';
+import { isReplaced } from '../../checks/survey/survey.ts';
+import { type BrokerProbe, isSameInstance } from '../../machines/broker/broker-service.ts';
+import { hasTarget, type InstalledPackages, type PackageTarget } from '../../machines/packages/package-manager.ts';
+import type { JobState } from '../../ssh/launcher.ts';
+import { commandToType } from '../../text/advice.ts';
+import { Paused } from './engine.ts';
+import { jobName } from './job.ts';
+import type { NodeContext } from './node-turn.ts';
 
 /**
  * A node's observed progress. A resumed run relies on this, never on the journal.

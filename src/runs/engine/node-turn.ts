@@ -1,13 +1,13 @@
-import { checkPeers, isDrained, readLocalView } from '../../checks/facts/views.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.js';
-import { asUnknown, CliError, Interrupted, Locked } from '../../errors.js';
-import type { NodePlan, Plan } from '../records/plan.js';
-import { type Engine, Paused } from './engine.js';
-import type { NodeFacts } from './node-facts.js';
-import type { TakeTurn } from './procedure.js';
-import { type Poll, type PollOptions, waitUntil } from './wait-until.js';
+import { checkPeers, isDrained, readLocalView } from '../../checks/facts/views.ts';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { asUnknown, CliError, Interrupted, Locked } from '../../errors.ts';
+import type { NodePlan, Plan } from '../records/plan.ts';
+import { type Engine, Paused } from './engine.ts';
+import type { NodeFacts } from './node-facts.ts';
+import type { TakeTurn } from './procedure.ts';
+import { type Poll, type PollOptions, waitUntil } from './wait-until.ts';
 
 /** One state of a node. A step must be safe to repeat: it checks the actual state before any action that is not idempotent. */
 export interface Step<Facts = NodeFacts> {

@@ -1,20 +1,20 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, suspendedMs } from '../../async/clock.js';
-import { commandOfRun, thisOwner } from '../../cluster/stored-runs/lock-record.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import { CliError, FileError, UsageError } from '../../errors.js';
-import { hideInReport } from '../../text/hide-secrets.js';
-import { lockOfOnlyNode } from '../lock/only-node.js';
-import { openRenderer, type Renderer } from '../progress/renderer.js';
-import { runCommands } from '../progress/run-commands.js';
-import type { RunEvent, RunEventBody } from '../records/event.js';
-import { Journal, recordedRuns, runDirectory } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { totalTime } from '../records/sittings.js';
-import type { Engine, RunConsole } from './engine.js';
-import { MemberWatch } from './member-watch.js';
-import type { OperationSpec } from './operation-spec.js';
+import { type Clock, suspendedMs } from '../../async/clock.ts';
+import { commandOfRun, thisOwner } from '../../cluster/stored-runs/lock-record.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import { CliError, FileError, UsageError } from '../../errors.ts';
+import { hideInReport } from '../../text/hide-secrets.ts';
+import { lockOfOnlyNode } from '../lock/only-node.ts';
+import { openRenderer, type Renderer } from '../progress/renderer.ts';
+import { runCommands } from '../progress/run-commands.ts';
+import type { RunEvent, RunEventBody } from '../records/event.ts';
+import { Journal, recordedRuns, runDirectory } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { totalTime } from '../records/sittings.ts';
+import type { Engine, RunConsole } from './engine.ts';
+import { MemberWatch } from './member-watch.ts';
+import type { OperationSpec } from './operation-spec.ts';
 
 /** An engine that writes the run's journal and shows it; `close` when the run has ended. The lock is not taken yet. */
 export interface OpenEngine extends Engine {

@@ -1,14 +1,14 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import type { DeclaredOverrides, RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import type { LockKind } from '../lock/lock-kind.js';
-import type { NodeCount } from '../options/node-arguments.js';
-import type { OperationFlags } from '../options/operation-flags.js';
-import type { RunTexts } from '../progress/run-texts.js';
-import type { RecordedKind } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import type { ClusterProcedure, Procedure } from './procedure.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { DeclaredOverrides, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import type { LockKind } from '../lock/lock-kind.ts';
+import type { NodeCount } from '../options/node-arguments.ts';
+import type { OperationFlags } from '../options/operation-flags.ts';
+import type { RunTexts } from '../progress/run-texts.ts';
+import type { RecordedKind } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import type { ClusterProcedure, Procedure } from './procedure.ts';
 
 /**
  * All that an operation declares. The runner, the engine, the lock and the progress output read this, and know no

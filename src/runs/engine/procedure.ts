@@ -1,12 +1,12 @@
-import type { NodeView } from '../../checks/facts/views.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import type { NodeStatus, RunStatus } from '../progress/status-text.js';
-import type { MovedMessages } from '../records/event.js';
-import type { NodePlan, Plan } from '../records/plan.js';
-import type { Engine, RunConsole } from './engine.js';
+import type { NodeView } from '../../checks/facts/views.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { NodeStatus, RunStatus } from '../progress/status-text.ts';
+import type { MovedMessages } from '../records/event.ts';
+import type { NodePlan, Plan } from '../records/plan.ts';
+import type { Engine, RunConsole } from './engine.ts';
 
 /**
  * The behaviour specific to one kind of run. The engine provides the rest: confirmation, lock, journal, node order,

@@ -1,9 +1,9 @@
-import { requestsAtOnce } from '../../async/side-by-side.js';
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import { type CliError, TimedOut, Unavailable } from '../../errors.js';
-import { changeEach } from './change-each.js';
-import { type Engine, runClusterState } from './engine.js';
-import { type Poll, type PollOptions, waitUntil } from './wait-until.js';
+import { requestsAtOnce } from '../../async/side-by-side.ts';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import { type CliError, TimedOut, Unavailable } from '../../errors.ts';
+import { changeEach } from './change-each.ts';
+import { type Engine, runClusterState } from './engine.ts';
+import { type Poll, type PollOptions, waitUntil } from './wait-until.ts';
 
 interface Position {
   state: ClusterState;
@@ -14,11 +14,14 @@ interface Position {
 
 /** Lets the steps of a run without turns wait and report within the current state and its time limit. */
 export class StateWork {
+  readonly engine: Engine;
+  readonly position: Position;
+
   /** A run on two clusters has one of these for each, with one `position`. */
-  constructor(
-    readonly engine: Engine,
-    readonly position: Position = { state: 'prepare', timeout: 60, reportedAt: 0 },
-  ) {}
+  constructor(engine: Engine, position: Position = { state: 'prepare', timeout: 60, reportedAt: 0 }) {
+    this.engine = engine;
+    this.position = position;
+  }
 
   always(state: ClusterState, perform: () => Promise<void>): Promise<void> {
     return runClusterState(this.engine, state, (timeout) => {

@@ -1,7 +1,7 @@
-import { NoTokenNow } from '../../api/errors.js';
-import { type Clock, suspendedMs } from '../../async/clock.js';
-import { CliError, ConfigError, Locked, NotPermitted, TimedOut, UsageError } from '../../errors.js';
-import { Paused } from './engine.js';
+import { NoTokenNow } from '../../api/errors.ts';
+import { type Clock, suspendedMs } from '../../async/clock.ts';
+import { CliError, ConfigError, Locked, NotPermitted, TimedOut, UsageError } from '../../errors.ts';
+import { Paused } from './engine.ts';
 
 export interface PollOptions {
   readonly clock: Clock;
@@ -75,10 +75,12 @@ class TimeLimit {
   #end: number;
   #isRenewed = false;
 
-  constructor(
-    readonly clock: Clock,
-    readonly seconds: number,
-  ) {
+  readonly clock: Clock;
+  readonly seconds: number;
+
+  constructor(clock: Clock, seconds: number) {
+    this.clock = clock;
+    this.seconds = seconds;
     this.#end = clock.now() + seconds * 1000;
   }
 

@@ -1,5 +1,5 @@
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
 import {
   environmentFile,
   type FileAction,
@@ -9,8 +9,8 @@ import {
   pluginsFile,
   reachableFrom,
   readFiles,
-} from './files.js';
-import type { InstallTarget } from './machine.js';
+} from './files.ts';
+import type { InstallTarget } from './machine.ts';
 import {
   type AdaptedText,
   adaptPath,
@@ -19,7 +19,7 @@ import {
   isNodeSpecific,
   type Reference,
   withNodeName,
-} from './settings-text.js';
+} from './settings-text.ts';
 
 /** A machine and its configuration. */
 export interface Configured {

@@ -1,7 +1,7 @@
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { becomeRabbitmq, wrapAsRabbitmq } from '../../ssh/sudo.js';
-import { dropInDirectory, runScript, startBlock } from './machine.js';
-import { type Reference, referencesIn } from './settings-text.js';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { becomeRabbitmq, wrapAsRabbitmq } from '../../ssh/sudo.ts';
+import { dropInDirectory, runScript, startBlock } from './machine.ts';
+import { type Reference, referencesIn } from './settings-text.ts';
 
 /** A path on a machine. Only a `file` has content: a private key never leaves its machine. */
 export interface FileEntry {

@@ -1,11 +1,11 @@
-import { getCurrentUser } from '../../api/users.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { TimedOut, UsageError } from '../../errors.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { runCtlOrThrow, userExists } from '../steps/node-tool.js';
-import { type Files, pluginsFile } from './files.js';
+import { getCurrentUser } from '../../api/users.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { TimedOut, UsageError } from '../../errors.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { isRetryableAfterStart } from '../engine/wait-until.ts';
+import { runCtlOrThrow, userExists } from '../steps/node-tool.ts';
+import { type Files, pluginsFile } from './files.ts';
 
 /** Creates the user that rabbitctl logs in with on the first node of a new cluster, and takes the lock there. */
 export async function createLogin(context: NodeContext): Promise<void> {

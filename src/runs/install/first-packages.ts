@@ -1,11 +1,11 @@
-import { chooseErlang, distinctPackages } from '../../checks/survey/erlang-choice.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { DataError } from '../../errors.js';
-import { previewInstall } from '../../machines/packages/apt.js';
-import { permittedPackages } from '../../machines/packages/apt-policy.js';
-import { erlangRuntime, incomingErlang, isErlangPackage } from '../../machines/packages/erlang-packages.js';
-import { findVersion, type Package } from '../../machines/packages/package-manager.js';
-import type { Host } from '../../ssh/host.js';
+import { chooseErlang, distinctPackages } from '../../checks/survey/erlang-choice.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { DataError } from '../../errors.ts';
+import { previewInstall } from '../../machines/packages/apt.ts';
+import { permittedPackages } from '../../machines/packages/apt-policy.ts';
+import { erlangRuntime, incomingErlang, isErlangPackage } from '../../machines/packages/erlang-packages.ts';
+import { findVersion, type Package } from '../../machines/packages/package-manager.ts';
+import type { Host } from '../../ssh/host.ts';
 
 /**
  * Chooses the packages of a new cluster on its first machine: rabbitmq-server in the wanted or the preferred version,

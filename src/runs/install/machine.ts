@@ -1,12 +1,12 @@
 import { BlockList, isIP } from 'node:net';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import { hostOf, isLoopback } from '../../config/addresses.js';
-import { CheckFailed } from '../../errors.js';
-import { brokerUnit } from '../../machines/broker/broker-service.js';
-import { firstInstallScript } from '../../machines/packages/apt.js';
-import type { ExecOptions } from '../../ssh/host.js';
-import { runAsRoot } from '../../ssh/sudo.js';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { hostOf, isLoopback } from '../../config/addresses.ts';
+import { CheckFailed } from '../../errors.ts';
+import { brokerUnit } from '../../machines/broker/broker-service.ts';
+import { firstInstallScript } from '../../machines/packages/apt.ts';
+import type { ExecOptions } from '../../ssh/host.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
 
 /** The progress of an installation. `started` is recorded before the first start, which creates the data. */
 export const stages = ['claimed', 'installed', 'configured', 'started'] as const;

@@ -1,30 +1,30 @@
-import type { Wording } from '../../checks/finding.js';
-import { newClusterErlang } from '../../checks/preflight/erlang.js';
-import { type RunFinding, toVerdicts, type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
-import { pinWarnings } from '../../checks/preflight/versions.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member, RunNodes } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { hostOf } from '../../config/addresses.js';
-import { CheckFailed, CliError } from '../../errors.js';
-import { aptPackages, previewInstall } from '../../machines/packages/apt.js';
-import { pinnedDowngrades } from '../../machines/packages/apt-policy.js';
-import { erlangIn, erlangRuntime, matchesErlang } from '../../machines/packages/erlang-packages.js';
+import type { Wording } from '../../checks/finding.ts';
+import { newClusterErlang } from '../../checks/preflight/erlang.ts';
+import { type RunFinding, toVerdicts, type Verdict, withAdvice } from '../../checks/preflight/verdict.ts';
+import { pinWarnings } from '../../checks/preflight/versions.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { hostOf } from '../../config/addresses.ts';
+import { CheckFailed, CliError } from '../../errors.ts';
+import { aptPackages, previewInstall } from '../../machines/packages/apt.ts';
+import { pinnedDowngrades } from '../../machines/packages/apt-policy.ts';
+import { erlangIn, erlangRuntime, matchesErlang } from '../../machines/packages/erlang-packages.ts';
 import {
   comparePackageVersions,
   findVersion,
   type Package,
   rabbitVersion,
-} from '../../machines/packages/package-manager.js';
-import { commandToType } from '../../text/advice.js';
-import type { PlanResult } from '../engine/procedure.js';
-import { packagesText } from '../progress/words.js';
-import { type Plan, withoutPackages } from '../records/plan.js';
-import { type Configured, readConfiguration } from './configuration.js';
-import { readFiles } from './files.js';
-import { loginFindings } from './first-node.js';
-import { choosePackages } from './first-packages.js';
-import { claimFile, type InstallTarget, planHostNames, readMachine } from './machine.js';
+} from '../../machines/packages/package-manager.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { PlanResult } from '../engine/procedure.ts';
+import { packagesText } from '../progress/words.ts';
+import { type Plan, withoutPackages } from '../records/plan.ts';
+import { type Configured, readConfiguration } from './configuration.ts';
+import { readFiles } from './files.ts';
+import { loginFindings } from './first-node.ts';
+import { choosePackages } from './first-packages.ts';
+import { claimFile, type InstallTarget, planHostNames, readMachine } from './machine.ts';
 
 /** Plans a cluster whose first node is not installed yet. */
 export function planNewCluster(cluster: Cluster, runNodes: RunNodes, options: RunOptions): Promise<PlanResult> {

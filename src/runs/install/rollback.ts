@@ -1,16 +1,16 @@
-import { CliError } from '../../errors.js';
-import { type Engine, Paused } from '../engine/engine.js';
-import { jobName, runJob } from '../engine/job.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
-import { joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.js';
-import type { NodeStatus } from '../progress/status-text.js';
-import type { NodePlan } from '../records/plan.js';
-import { admitsRemoteGuest } from './configuration.js';
-import { readFiles } from './files.js';
-import { keepFirstNode } from './first-node.js';
-import { disableScript, readMachine, releaseScript, runScript, type Stage } from './machine.js';
-import { type InstallFacts, ownerOf, readInstallFacts } from './steps.js';
+import { CliError } from '../../errors.ts';
+import { type Engine, Paused } from '../engine/engine.ts';
+import { jobName, runJob } from '../engine/job.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.ts';
+import { joiningNodeContext, joinRollback, joinStatus } from '../membership/rollback.ts';
+import type { NodeStatus } from '../progress/status-text.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { admitsRemoteGuest } from './configuration.ts';
+import { readFiles } from './files.ts';
+import { keepFirstNode } from './first-node.ts';
+import { disableScript, readMachine, releaseScript, runScript, type Stage } from './machine.ts';
+import { type InstallFacts, ownerOf, readInstallFacts } from './steps.ts';
 
 /** Deletes nothing: purging the package would also delete the certificates that the operator put on the machine. */
 export async function installRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
-import { hostOf, shortHost } from '../../config/addresses.js';
-import { type InstallTarget, matchingAddress, withoutPrefix } from './machine.js';
+import { hostOf, shortHost } from '../../config/addresses.ts';
+import { type InstallTarget, matchingAddress, withoutPrefix } from './machine.ts';
 
 // These functions work on the text of rabbitmq.conf, Erlang terms, shell variables and systemd drop-ins alike.
 

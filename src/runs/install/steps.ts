@@ -1,24 +1,24 @@
-import { explainFailedBoot } from '../../checks/facts/failed-boot.js';
-import { messageOf } from '../../checks/finding.js';
-import { readLogTail } from '../../checks/machine/machine-inspection.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { inspectMachine } from '../../checks/survey/joining-and-leaving.js';
-import type { NodeState } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed } from '../../errors.js';
-import { packageSpec } from '../../machines/packages/apt.js';
-import { countQuestion } from '../../queues/message-counts.js';
-import { wrapAsRabbitmq } from '../../ssh/sudo.js';
-import { isAccepted } from '../engine/consent.js';
-import { runJob } from '../engine/job.js';
-import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.js';
-import { withTimeLimit } from '../engine/wait-until.js';
-import { copyCookie, isRamNode, type JoinFacts, readJoinFacts } from '../membership/join-steps.js';
-import { readLiveCopies } from '../membership/leave-steps.js';
-import { runStepTool } from '../steps/node-tool.js';
-import { secretHider } from '../trial/config-files.js';
-import { readConfiguration } from './configuration.js';
-import { applyFiles, readFiles } from './files.js';
-import { createLogin } from './first-node.js';
+import { explainFailedBoot } from '../../checks/facts/failed-boot.ts';
+import { messageOf } from '../../checks/finding.ts';
+import { readLogTail } from '../../checks/machine/machine-inspection.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import { inspectMachine } from '../../checks/survey/joining-and-leaving.ts';
+import type { NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed } from '../../errors.ts';
+import { packageSpec } from '../../machines/packages/apt.ts';
+import { countQuestion } from '../../queues/message-counts.ts';
+import { wrapAsRabbitmq } from '../../ssh/sudo.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { runJob } from '../engine/job.ts';
+import { type NodeContext, nodeConditions, type Step, type Turn } from '../engine/node-turn.ts';
+import { withTimeLimit } from '../engine/wait-until.ts';
+import { copyCookie, isRamNode, type JoinFacts, readJoinFacts } from '../membership/join-steps.ts';
+import { readLiveCopies } from '../membership/leave-steps.ts';
+import { runStepTool } from '../steps/node-tool.ts';
+import { secretHider } from '../trial/config-files.ts';
+import { readConfiguration } from './configuration.ts';
+import { applyFiles, readFiles } from './files.ts';
+import { createLogin } from './first-node.ts';
 import {
   addHostScript,
   claimScript,
@@ -32,8 +32,8 @@ import {
   type Stage,
   scriptArgv,
   stages,
-} from './machine.js';
-import { inspectAll, readTemplates } from './plan.js';
+} from './machine.ts';
+import { inspectAll, readTemplates } from './plan.ts';
 
 export interface InstallFacts extends JoinFacts {
   /** Undefined if this run has no claim on the machine. */

@@ -1,11 +1,11 @@
 // A restart leaves no trace in the cluster, so a part notes there that it is done, whichever command has finished it.
 
-import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { parentParameters } from '../../cluster/stored-runs/lock-record.js';
-import type { PartOf } from '../../cluster/stored-runs/run-options.js';
-import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.js';
+import { getGlobalParameter, putGlobalParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { parentParameters } from '../../cluster/stored-runs/lock-record.ts';
+import type { PartOf } from '../../cluster/stored-runs/run-options.ts';
+import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
 
 /** The note is deleted with the lock of the whole run. Throws API errors. */
 export async function noteFinishedPart({ api }: Cluster, partOf: PartOf | undefined): Promise<void> {

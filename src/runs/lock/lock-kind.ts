@@ -1,17 +1,17 @@
-import type { Clock } from '../../async/clock.js';
-import type { Cluster } from '../../cluster/cluster.js';
+import type { Clock } from '../../async/clock.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
 import {
   clusterParameters,
   type LockParameters,
   type LockRecord,
   parentParameters,
-} from '../../cluster/stored-runs/lock-record.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { RecordedRun } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { type LockSnapshot, readClusterLock, readStoredPlan, readWorkingParentLock } from './read-lock.js';
-import { type ClusterLock, RunLock } from './run-lock.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { RecordedRun } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { type LockSnapshot, readClusterLock, readStoredPlan, readWorkingParentLock } from './read-lock.ts';
+import { type ClusterLock, RunLock } from './run-lock.ts';
 
 /** Where the runs of an operation keep their lock and their plan, and which other runs keep them out. */
 export interface LockKind {

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { Locked } from '../../errors.js';
-import { fileError } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
+import { Locked } from '../../errors.ts';
+import { fileError } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
 
 /**
  * The local part of the lock: prevents one user from starting two runs on a cluster. Uses one file per member, named

@@ -1,15 +1,15 @@
 // A cluster of one node stores its lock in the node that the run stops. While that node is down, the journal stands in.
 
-import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { type LockRecord, lockParameter, parentParameters, thisOwner } from '../../cluster/stored-runs/lock-record.js';
-import { hasParts, mayStopLockNode } from '../../cluster/stored-runs/run-kind.js';
-import { isFullName } from '../../config/addresses.js';
-import { ifUnreachable } from '../reach/unreachable.js';
-import { isFinished, type RecordedRun, recordedRuns, withProgress } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { liveHolder } from './machine-lock.js';
-import type { ClusterLock } from './run-lock.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import { type LockRecord, lockParameter, parentParameters, thisOwner } from '../../cluster/stored-runs/lock-record.ts';
+import { hasParts, mayStopLockNode } from '../../cluster/stored-runs/run-kind.ts';
+import { isFullName } from '../../config/addresses.ts';
+import { ifUnreachable } from '../reach/unreachable.ts';
+import { isFinished, type RecordedRun, recordedRuns, withProgress } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { liveHolder } from './machine-lock.ts';
+import type { ClusterLock } from './run-lock.ts';
 
 const stopsOnlyNode = ({ members, options }: Plan): boolean => members.length === 1 && mayStopLockNode(options.kind);
 

@@ -1,19 +1,19 @@
-import type { Clock } from '../../async/clock.js';
+import type { Clock } from '../../async/clock.ts';
 import {
   heartbeatIntervalMs,
   type LockRecord,
   machineLockOf,
   planFields,
-} from '../../cluster/stored-runs/lock-record.js';
-import type { QueryableMember } from '../../cluster/stored-runs/member.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.js';
-import { CheckFailed, CliError, Locked } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { ifUnreachable } from '../reach/unreachable.js';
-import type { Plan } from '../records/plan.js';
-import { type ClusterLock, lockedBy } from './run-lock.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import { CheckFailed, CliError, Locked } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { ifUnreachable } from '../reach/unreachable.ts';
+import type { Plan } from '../records/plan.ts';
+import { type ClusterLock, lockedBy } from './run-lock.ts';
 
 /**
  * The lock of a run that stops the cluster and starts it again. A stopped cluster stores nothing, so the lock moves to

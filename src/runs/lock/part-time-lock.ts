@@ -1,8 +1,8 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
-import { Locked } from '../../errors.js';
-import { mayBeUnreachable } from '../reach/unreachable.js';
-import type { ClusterLock } from './run-lock.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.ts';
+import { Locked } from '../../errors.ts';
+import { mayBeUnreachable } from '../reach/unreachable.ts';
+import type { ClusterLock } from './run-lock.ts';
 
 /**
  * The lock of a run whose cluster may be stopped. It is held only while the cluster can store it, and released before

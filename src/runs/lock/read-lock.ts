@@ -1,6 +1,6 @@
-import { getGlobalParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import type { Cluster } from '../../cluster/cluster.js';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
 import {
   besidePlanParameter,
   clusterParameters,
@@ -11,15 +11,15 @@ import {
   parentParameters,
   placeOfLock,
   planFields,
-} from '../../cluster/stored-runs/lock-record.js';
-import { unpacked } from '../../cluster/stored-runs/packed-records.js';
-import { checkStored } from '../../cluster/stored-runs/stored-version.js';
-import { type CliError, Unavailable } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { discoverMembers } from '../reach/open-run-nodes.js';
-import { ifUnreachable, mayBeUnreachable } from '../reach/unreachable.js';
-import type { Plan } from '../records/plan.js';
-import { withheldVersion } from '../records/withheld-programs.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import { unpacked } from '../../cluster/stored-runs/packed-records.ts';
+import { checkStored } from '../../cluster/stored-runs/stored-version.ts';
+import { type CliError, Unavailable } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { discoverMembers } from '../reach/open-run-nodes.ts';
+import { ifUnreachable, mayBeUnreachable } from '../reach/unreachable.ts';
+import type { Plan } from '../records/plan.ts';
+import { withheldVersion } from '../records/withheld-programs.ts';
 
 /** The cluster's members and its lock, if held. */
 export interface LockSnapshot {

@@ -1,7 +1,7 @@
 import { setTimeout as wait } from 'node:timers/promises';
-import type { ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.js';
-import type { Clock } from '../../async/clock.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { deleteGlobalParameter, getGlobalParameter, putGlobalParameter } from '../../api/parameters.ts';
+import type { Clock } from '../../async/clock.ts';
 import {
   besidePlanParameter,
   clusterParameters,
@@ -12,14 +12,14 @@ import {
   type LockRecord,
   lockRecordOf,
   placeOfLock,
-} from '../../cluster/stored-runs/lock-record.js';
-import { putRecord } from '../../cluster/stored-runs/packed-records.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { storedVersion, UnreadableRecord } from '../../cluster/stored-runs/stored-version.js';
-import { CliError, Locked } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import type { Plan } from '../records/plan.js';
-import { withheldVersion, withholdPrograms } from '../records/withheld-programs.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import { putRecord } from '../../cluster/stored-runs/packed-records.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { storedVersion, UnreadableRecord } from '../../cluster/stored-runs/stored-version.ts';
+import { CliError, Locked } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { Plan } from '../records/plan.ts';
+import { withheldVersion, withholdPrograms } from '../records/withheld-programs.ts';
 
 /** The lock methods that a run uses. */
 export type ClusterLock = Pick<

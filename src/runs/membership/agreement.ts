@@ -1,14 +1,14 @@
-import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
-import { joinNames } from '../../checks/finding.js';
-import { listRecordedCopies, queueTitle } from '../../checks/survey/queue-copies.js';
-import type { Survey } from '../../checks/survey/survey.js';
-import { asUnknown, TimedOut } from '../../errors.js';
-import { Paused } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { isRetryableAfterStart } from '../engine/wait-until.js';
-import { atomOf } from '../steps/broker-calls.js';
-import { runCtl } from '../steps/node-tool.js';
-import { leaveCoordinator } from './leave-coordinator.js';
+import { type NodeView, readLocalView, viewFrom, viewWithPartitions } from '../../checks/facts/views.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { listRecordedCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
+import type { Survey } from '../../checks/survey/survey.ts';
+import { asUnknown, TimedOut } from '../../errors.ts';
+import { Paused } from '../engine/engine.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { isRetryableAfterStart } from '../engine/wait-until.ts';
+import { atomOf } from '../steps/broker-calls.ts';
+import { runCtl } from '../steps/node-tool.ts';
+import { leaveCoordinator } from './leave-coordinator.ts';
 
 /**
  * Waits until the members and the joined node all see the same cluster, fully running and unpartitioned. Ignores other

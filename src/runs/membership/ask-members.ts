@@ -1,12 +1,12 @@
 // A member that has lost its data still answers, but lists only itself and no queue. One answer therefore proves nothing.
 
-import { explainNoAnswer, type NodeView, viewFrom } from '../../checks/facts/views.js';
-import { joinNames } from '../../checks/finding.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { Paused } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
+import { explainNoAnswer, type NodeView, viewFrom } from '../../checks/facts/views.ts';
+import { joinNames } from '../../checks/finding.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { Paused } from '../engine/engine.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
 
 /** How the members see a node that joins or leaves. */
 export interface Membership {

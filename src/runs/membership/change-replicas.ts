@@ -1,11 +1,11 @@
-import { addMember, deleteMember } from '../../api/queues.js';
-import { runningVersion } from '../../checks/facts/node-queries.js';
-import { type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
-import { changeEach } from '../engine/change-each.js';
-import { assertNotNeeded, type NodeContext } from '../engine/node-turn.js';
-import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.js';
-import { cleanUpInterruptedChanges } from './interrupted-changes.js';
+import { addMember, deleteMember } from '../../api/queues.ts';
+import { runningVersion } from '../../checks/facts/node-queries.ts';
+import { type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.ts';
+import { CliError, Interrupted, Locked } from '../../errors.ts';
+import { changeEach } from '../engine/change-each.ts';
+import { assertNotNeeded, type NodeContext } from '../engine/node-turn.ts';
+import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.ts';
+import { cleanUpInterruptedChanges } from './interrupted-changes.ts';
 
 type ReplicaChange = 'add' | 'delete';
 

@@ -1,8 +1,8 @@
-import { listQueues } from '../../api/queues.js';
-import { runsWith } from '../../checks/facts/node-queries.js';
-import { joinNames } from '../../checks/finding.js';
-import { isSyncing } from '../../checks/queue-health/mirrors.js';
-import { initialSyncPending } from '../../checks/queue-health/quorum.js';
+import { listQueues } from '../../api/queues.ts';
+import { runsWith } from '../../checks/facts/node-queries.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { isSyncing } from '../../checks/queue-health/mirrors.ts';
+import { initialSyncPending } from '../../checks/queue-health/quorum.ts';
 import {
   isReplicated,
   listLiveReplicasOn,
@@ -10,24 +10,24 @@ import {
   type QueueCopies,
   queueKey,
   queueTitle,
-} from '../../checks/survey/queue-copies.js';
-import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
-import { replacedNode } from '../../cluster/stored-runs/run-options.js';
-import { toolWords } from '../../cluster/tool-words.js';
-import { counted } from '../../format/prose.js';
-import { parseToolJson } from '../../machines/broker/rabbitmqctl.js';
-import { commandToType, lines } from '../../text/advice.js';
-import type { Engine } from '../engine/engine.js';
-import type { NodeContext, Step } from '../engine/node-turn.js';
-import type { Poll, PollAnswer, Remaining } from '../engine/wait-until.js';
-import { LagTracker } from '../rolling/await-positions.js';
-import { askEveryMember, fromCluster } from './ask-members.js';
-import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
-import { cleanUpQueues } from './interrupted-changes.js';
-import type { JoinFacts } from './join-steps.js';
-import { isDeferredUntilForget, needsNodeForMajority, readLiveCopies } from './leave-steps.js';
-import { findGroupsWithout } from './raft-members.js';
-import { leavingNodeContext } from './rollback.js';
+} from '../../checks/survey/queue-copies.ts';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { replacedNode } from '../../cluster/stored-runs/run-options.ts';
+import { toolWords } from '../../cluster/tool-words.ts';
+import { counted } from '../../format/prose.ts';
+import { parseToolJson } from '../../machines/broker/rabbitmqctl.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { NodeContext, Step } from '../engine/node-turn.ts';
+import type { Poll, PollAnswer, Remaining } from '../engine/wait-until.ts';
+import { LagTracker } from '../rolling/await-positions.ts';
+import { askEveryMember, fromCluster } from './ask-members.ts';
+import { changeReplicas, type ReplicaChangeFailure, successTracker } from './change-replicas.ts';
+import { cleanUpQueues } from './interrupted-changes.ts';
+import type { JoinFacts } from './join-steps.ts';
+import { isDeferredUntilForget, needsNodeForMajority, readLiveCopies } from './leave-steps.ts';
+import { findGroupsWithout } from './raft-members.ts';
+import { leavingNodeContext } from './rollback.ts';
 
 /** Selects the quorum queues and streams that need a replica on a node. */
 export type ReplicaFilter = (queue: QueueCopies) => boolean;

@@ -1,8 +1,8 @@
 // The broker changes a quorum queue's replica in three parts: its process, the Raft group and the queue's record. It stops
 // between them when the HTTP client goes away, and then refuses every further attempt.
-import { type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.js';
+import { type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.ts';
 
 /**
  * Lets the next attempt succeed where an interrupted one is in its way. Returns the reason for each queue where that

@@ -1,34 +1,34 @@
 import { createHash } from 'node:crypto';
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/facts/views.js';
-import { joinNames, messageOf, queueNames } from '../../checks/finding.js';
-import { cookieFindings } from '../../checks/preflight/joining-node.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { isApplicationRunning, readLocalView, viewFrom } from '../../checks/facts/views.ts';
+import { joinNames, messageOf, queueNames } from '../../checks/finding.ts';
+import { cookieFindings } from '../../checks/preflight/joining-node.ts';
 import {
   inspectMachine,
   type JoiningNodeData,
   ownDefinitions,
   readNodeData,
   surveyJoiningNodes,
-} from '../../checks/survey/joining-and-leaving.js';
-import { prepareJoinWords } from '../../cluster/prepare-join.js';
-import { readGivenUp, writeGivenUp } from '../../cluster/stored-runs/given-up.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { type DeclaredOverrides, nodeOverrides } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed, CliError } from '../../errors.js';
-import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { script } from '../../ssh/script.js';
-import { runAsOwner } from '../../ssh/sudo.js';
-import { commandToType } from '../../text/advice.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import { isAccepted } from '../engine/consent.js';
-import { Paused } from '../engine/engine.js';
-import { runJob } from '../engine/job.js';
-import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { isMachineFailure } from '../reach/unreachable.js';
-import { runStepTool } from '../steps/node-tool.js';
-import { awaitSeenByAll } from './agreement.js';
-import { askEveryMember, fromCluster, type Membership, readMembership } from './ask-members.js';
-import { deleteOldCoordinator, hasCoordinator } from './old-coordinator.js';
+} from '../../checks/survey/joining-and-leaving.ts';
+import { prepareJoinWords } from '../../cluster/prepare-join.ts';
+import { readGivenUp, writeGivenUp } from '../../cluster/stored-runs/given-up.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { type DeclaredOverrides, nodeOverrides } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed, CliError } from '../../errors.ts';
+import { becomeKeeper, runAsKeeper, withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsOwner } from '../../ssh/sudo.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { Paused } from '../engine/engine.ts';
+import { runJob } from '../engine/job.ts';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.ts';
+import { isMachineFailure } from '../reach/unreachable.ts';
+import { runStepTool } from '../steps/node-tool.ts';
+import { awaitSeenByAll } from './agreement.ts';
+import { askEveryMember, fromCluster, type Membership, readMembership } from './ask-members.ts';
+import { deleteOldCoordinator, hasCoordinator } from './old-coordinator.ts';
 
 /** A joining node's progress, as the members see it. */
 export type JoinFacts = Membership;

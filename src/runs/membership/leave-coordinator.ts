@@ -1,14 +1,14 @@
-import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.js';
-import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { TimedOut } from '../../errors.js';
-import { script } from '../../ssh/script.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { isAccepted } from '../engine/consent.js';
-import { Paused } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { atomOf } from '../steps/broker-calls.js';
-import { runCtl } from '../steps/node-tool.js';
+import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.ts';
+import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { TimedOut } from '../../errors.ts';
+import { script } from '../../ssh/script.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { Paused } from '../engine/engine.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { atomOf } from '../steps/broker-calls.ts';
+import { runCtl } from '../steps/node-tool.ts';
 
 const removal = withOtherGroups(script('runs/membership/scripts/leave-coordinator.erl'));
 

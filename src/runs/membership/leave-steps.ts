@@ -1,5 +1,5 @@
-import { isApplicationRunning, isDrained, viewFrom } from '../../checks/facts/views.js';
-import { joinNames } from '../../checks/finding.js';
+import { isApplicationRunning, isDrained, viewFrom } from '../../checks/facts/views.ts';
+import { joinNames } from '../../checks/finding.ts';
 import {
   blocksRemoval,
   isOnlyOn,
@@ -11,28 +11,28 @@ import {
   type QueueCopies,
   queueKey,
   queueTitle,
-} from '../../checks/survey/queue-copies.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { DeclaredOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { commandToType } from '../../text/advice.js';
-import { isAccepted } from '../engine/consent.js';
-import { maySkipNode, Paused } from '../engine/engine.js';
-import { runJob } from '../engine/job.js';
-import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { isRetryable, type Poll, type Remaining } from '../engine/wait-until.js';
-import { isUnreachable } from '../reach/unreachable.js';
-import { LagTracker, LagWait } from '../rolling/await-positions.js';
-import { assertNoBacklog } from '../steps/count-backlog.js';
-import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.js';
-import { runStepTool } from '../steps/node-tool.js';
-import { noteConsumers } from '../steps/watch-consumers.js';
-import { noteFlows, noteStop } from '../steps/watch-flows.js';
-import { askEveryMember, assertPlannedCluster, fromCluster, type Membership, readMembership } from './ask-members.js';
-import { changeReplicas, deleteQueues, type ReplicaChangeFailure, successTracker } from './change-replicas.js';
-import { assertCoordinatorSurvives, handOverCoordinator } from './leave-coordinator.js';
+} from '../../checks/survey/queue-copies.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { DeclaredOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed, TimedOut } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { commandToType } from '../../text/advice.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { maySkipNode, Paused } from '../engine/engine.ts';
+import { runJob } from '../engine/job.ts';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.ts';
+import { isRetryable, type Poll, type Remaining } from '../engine/wait-until.ts';
+import { isUnreachable } from '../reach/unreachable.ts';
+import { LagTracker, LagWait } from '../rolling/await-positions.ts';
+import { assertNoBacklog } from '../steps/count-backlog.ts';
+import { becomesDrained, canDrain, runMaintenanceCommand, verifyDrain } from '../steps/drain.ts';
+import { runStepTool } from '../steps/node-tool.ts';
+import { noteConsumers } from '../steps/watch-consumers.ts';
+import { noteFlows, noteStop } from '../steps/watch-flows.ts';
+import { askEveryMember, assertPlannedCluster, fromCluster, type Membership, readMembership } from './ask-members.ts';
+import { changeReplicas, deleteQueues, type ReplicaChangeFailure, successTracker } from './change-replicas.ts';
+import { assertCoordinatorSurvives, handOverCoordinator } from './leave-coordinator.ts';
 
 /** A leaving node's progress, as its peers see it. */
 export interface LeaveFacts extends Membership {

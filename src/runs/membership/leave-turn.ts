@@ -1,9 +1,9 @@
-import { isDrained } from '../../checks/facts/views.js';
-import type { NodeState } from '../../cluster/stored-runs/state-name.js';
-import { CliError } from '../../errors.js';
-import { type NodeContext, nodeConditions, type Turn } from '../engine/node-turn.js';
-import { revive } from '../steps/drain.js';
-import { type LeaveFacts, leaveSteps, readLeaveFacts } from './leave-steps.js';
+import { isDrained } from '../../checks/facts/views.ts';
+import type { NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { CliError } from '../../errors.ts';
+import { type NodeContext, nodeConditions, type Turn } from '../engine/node-turn.ts';
+import { revive } from '../steps/drain.ts';
+import { type LeaveFacts, leaveSteps, readLeaveFacts } from './leave-steps.ts';
 
 const drainedIn: readonly NodeState[] = ['grow', 'gate', 'drain', 'verify-drain', 'shrink', 'stop-app'];
 

@@ -1,9 +1,9 @@
 // With Khepri, a reset or a join keeps the node's own stream coordinator. The cluster's coordinator then never adds the
 // node, which serves no stream. This concerns a former member, and a standalone node that has had a stream.
 // The other Raft groups beside it, such as that of sole connections, are kept in the same way.
-import type { NodeContext } from '../engine/node-turn.js';
-import { runCtlOrThrow, runStepTool } from '../steps/node-tool.js';
-import { leaveCoordinator } from './leave-coordinator.js';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { runCtlOrThrow, runStepTool } from '../steps/node-tool.ts';
+import { leaveCoordinator } from './leave-coordinator.ts';
 
 /** True if the node has data of a stream coordinator or of another Raft group. Throws CheckFailed. */
 export async function hasCoordinator({ member }: NodeContext): Promise<boolean> {

@@ -1,7 +1,7 @@
-import { type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.js';
-import { CheckFailed } from '../../errors.js';
-import { askQueues, type ToolNode } from '../../queues/ask-queues.js';
-import { commandToType } from '../../text/advice.js';
+import { type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
+import { CheckFailed } from '../../errors.ts';
+import { askQueues, type ToolNode } from '../../queues/ask-queues.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /**
  * Asks the leaders of these quorum queues, and returns the queues whose Raft group lacks the node. A queue's record is

@@ -1,18 +1,18 @@
-import { isApplicationRunning, isDrained } from '../../checks/facts/views.js';
-import { allReplicasCommand } from '../../checks/queue-health/replica-commands.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import type { NodeState } from '../../cluster/stored-runs/state-name.js';
-import { CliError } from '../../errors.js';
-import { type Engine, Paused } from '../engine/engine.js';
-import { runJob } from '../engine/job.js';
-import { type NodeContext, nodeContext } from '../engine/node-turn.js';
-import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.js';
-import type { NodeStatus } from '../progress/status-text.js';
-import type { NodePlan } from '../records/plan.js';
-import { revive } from '../steps/drain.js';
-import { runStepTool } from '../steps/node-tool.js';
-import { readJoinFacts } from './join-steps.js';
-import { probeIfReachable, readLeaveFacts } from './leave-steps.js';
+import { isApplicationRunning, isDrained } from '../../checks/facts/views.ts';
+import { allReplicasCommand } from '../../checks/queue-health/replica-commands.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import type { NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { CliError } from '../../errors.ts';
+import { type Engine, Paused } from '../engine/engine.ts';
+import { runJob } from '../engine/job.ts';
+import { type NodeContext, nodeContext } from '../engine/node-turn.ts';
+import type { NodeAfterAbort, NodeStatusInput, Rollback } from '../engine/procedure.ts';
+import type { NodeStatus } from '../progress/status-text.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { revive } from '../steps/drain.ts';
+import { runStepTool } from '../steps/node-tool.ts';
+import { readJoinFacts } from './join-steps.ts';
+import { probeIfReachable, readLeaveFacts } from './leave-steps.ts';
 
 /** Rollback of a join: a member stays a member. A node that was stopped for joining is started standalone, possibly empty. */
 export async function joinRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

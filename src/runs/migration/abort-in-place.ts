@@ -1,15 +1,15 @@
-import { deletePolicy, listPolicies } from '../../api/policies.js';
-import { isFound } from '../../api/refusals.js';
-import { joinNames, messageOf } from '../../checks/finding.js';
-import { asUnknown } from '../../errors.js';
-import type { ClosingWords } from '../engine/procedure.js';
-import { cleanUp } from './in-place.js';
-import type { MigrationRun } from './migration-run.js';
-import type { MigrationRunOptions } from './options.js';
-import { refusalReminder } from './plan/client-checks.js';
-import { inForm, replacedQueues, typesOf } from './plan/targets.js';
-import { migrationCommandLine } from './plan/vhost-plan.js';
-import { reopen } from './reopen.js';
+import { deletePolicy, listPolicies } from '../../api/policies.ts';
+import { isFound } from '../../api/refusals.ts';
+import { joinNames, messageOf } from '../../checks/finding.ts';
+import { asUnknown } from '../../errors.ts';
+import type { ClosingWords } from '../engine/procedure.ts';
+import { cleanUp } from './in-place.ts';
+import type { MigrationRun } from './migration-run.ts';
+import type { MigrationRunOptions } from './options.ts';
+import { refusalReminder } from './plan/client-checks.ts';
+import { inForm, replacedQueues, typesOf } from './plan/targets.ts';
+import { migrationCommandLine } from './plan/vhost-plan.ts';
+import { reopen } from './reopen.ts';
 
 /** Says what an abort will do, before its question. */
 export async function abortLines(run: MigrationRun): Promise<readonly string[]> {

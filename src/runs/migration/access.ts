@@ -1,15 +1,15 @@
 // Keeps clients out of a virtual host and lets them in again. Removed permissions stop clients but not rabbitctl's
 // shovels, which have no user. A connection limit of 0 refuses them too, so it is lifted before they connect.
 
-import { setConnectionLimit } from '../../api/limits.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listParameters, type Parameter, putParameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
-import { disconnect, hasNoUser } from '../vhosts/connections.js';
-import { localVhostOf, uriKeys, withPause } from '../vhosts/link-uris.js';
-import { borrowPermissions, removePermissions, restorePermissions, saveAccess } from '../vhosts/permissions.js';
-import type { MigrationRun } from './migration-run.js';
-import { isTemporary } from './plan/record.js';
+import { setConnectionLimit } from '../../api/limits.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listParameters, type Parameter, putParameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { disconnect, hasNoUser } from '../vhosts/connections.ts';
+import { localVhostOf, uriKeys, withPause } from '../vhosts/link-uris.ts';
+import { borrowPermissions, removePermissions, restorePermissions, saveAccess } from '../vhosts/permissions.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { isTemporary } from './plan/record.ts';
 
 /** Saves the permissions and the connection limit, removes them, pauses other shovels and closes the connections. */
 export async function lockOut(run: MigrationRun, vhost: string): Promise<void> {

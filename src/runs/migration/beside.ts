@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
-import { allGiven } from '../../api/given.js';
-import { listVhostLimits, putVhostLimits, setConnectionLimit } from '../../api/limits.js';
-import { deleteParameter, putParameter } from '../../api/parameters.js';
-import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.js';
-import { listPolicies, type Policy, type WholePolicy } from '../../api/policies.js';
-import type { Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
+import { allGiven } from '../../api/given.ts';
+import { listVhostLimits, putVhostLimits, setConnectionLimit } from '../../api/limits.ts';
+import { deleteParameter, putParameter } from '../../api/parameters.ts';
+import { listVhostPermissions, listVhostTopicPermissions, putTopicPermission } from '../../api/permissions.ts';
+import { listPolicies, type Policy, type WholePolicy } from '../../api/policies.ts';
+import type { Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
 import {
   declareExchange,
   declareQueue,
@@ -14,32 +14,32 @@ import {
   hasVoidValue,
   listExchangeNames,
   queueBody,
-} from '../../api/topology.js';
-import { getVhost, givenVhost, putVhost } from '../../api/vhosts.js';
-import { collectItems } from '../../async/items.js';
-import { type PolicyWrite, refuseDeletions } from '../../definitions/policy-losses.js';
-import { counted } from '../../format/prose.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { ClosingWords } from '../engine/procedure.js';
-import { demandOneSide } from '../steps/one-side.js';
-import { addBinding, grouped } from '../vhosts/bindings.js';
-import { demandWholeVhost } from '../vhosts/half-created.js';
-import { grant, returnPermissions } from '../vhosts/permissions.js';
-import { explicitBindings, missingBindings } from './bindings.js';
-import { priorityAbove } from './entrances.js';
-import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.js';
-import { restoreRings, saveRings } from './keep-keys.js';
-import { demandLeaders } from './leaders.js';
-import type { MigrationRun } from './migration-run.js';
-import { localUri } from './move.js';
-import { type Migration, temporaryPrefix } from './plan/record.js';
-import { subscribersText } from './plan/report.js';
-import { isCopied, isDeclarable } from './plan/vhost-plan.js';
-import { compareWithPlan } from './replace.js';
+} from '../../api/topology.ts';
+import { getVhost, givenVhost, putVhost } from '../../api/vhosts.ts';
+import { collectItems } from '../../async/items.ts';
+import { type PolicyWrite, refuseDeletions } from '../../definitions/policy-losses.ts';
+import { counted } from '../../format/prose.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { exactPatterns, noLimit, withDefaults } from '../../queues/quorum/policies.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { ClosingWords } from '../engine/procedure.ts';
+import { demandOneSide } from '../steps/one-side.ts';
+import { addBinding, grouped } from '../vhosts/bindings.ts';
+import { demandWholeVhost } from '../vhosts/half-created.ts';
+import { grant, returnPermissions } from '../vhosts/permissions.ts';
+import { explicitBindings, missingBindings } from './bindings.ts';
+import { priorityAbove } from './entrances.ts';
+import { policyKinds, removeTemporaryPolicies, writePolicy } from './holding.ts';
+import { restoreRings, saveRings } from './keep-keys.ts';
+import { demandLeaders } from './leaders.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { localUri } from './move.ts';
+import { type Migration, temporaryPrefix } from './plan/record.ts';
+import { subscribersText } from './plan/report.ts';
+import { isCopied, isDeclarable } from './plan/vhost-plan.ts';
+import { compareWithPlan } from './replace.ts';
 
 export const besideStates = ['copy', 'federate', 'let-in'] as const;
 

@@ -1,15 +1,15 @@
 // Reads, records and adds the bindings of a migration's queues.
 
-import { allGiven } from '../../api/given.js';
-import { type Binding, hasVoidValue, listBindings } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
-import { CheckFailed } from '../../errors.js';
-import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../queues/rules/routes.js';
-import { grouped, lacking } from '../vhosts/bindings.js';
-import type { MigrationRun } from './migration-run.js';
-import { isTemporary, temporaryName } from './plan/record.js';
-import { isLeased } from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
+import { allGiven } from '../../api/given.ts';
+import { type Binding, hasVoidValue, listBindings } from '../../api/topology.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { CheckFailed } from '../../errors.ts';
+import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../queues/rules/routes.ts';
+import { grouped, lacking } from '../vhosts/bindings.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { isTemporary, temporaryName } from './plan/record.ts';
+import { isLeased } from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
 
 /** Records the current bindings of the queues that are about to be deleted, and returns them. Throws CheckFailed for a void value. */
 export async function saveBindings(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<readonly Binding[]> {

@@ -2,29 +2,29 @@
 // limit within moments and drop it. Such a queue is emptied into a buffer first: a holding queue without any limit.
 // A buffer is a quorum queue too, because a classic queue refuses messages while its node is down.
 
-import { setConnectionLimit } from '../../api/limits.js';
-import { deleteQueue, type Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { declareQueue } from '../../api/topology.js';
-import { CheckFailed } from '../../errors.js';
-import { allEmpty } from '../../queues/prove-empty.js';
-import { reassignPolicies } from '../../queues/quorum/policies.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { deliveryLimitOf } from '../../queues/rules/delivery-limit.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.js';
-import { askIfEmpty } from './empty-queues.js';
-import { removeEntrances } from './entrances.js';
-import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.js';
-import type { MigrationRun } from './migration-run.js';
-import { type Move, moveMessages, type Route } from './move.js';
-import { removeOldReplicas } from './old-replicas.js';
-import { buffersOf } from './plan/operator-policies.js';
-import { temporaryName } from './plan/record.js';
-import type { Backlog } from './plan/speed.js';
-import { isPlaceholder } from './plan/targets.js';
-import { quorumWithoutLimit } from './quorum-sources.js';
-import { stopShovels } from './shovel-pool.js';
+import { setConnectionLimit } from '../../api/limits.ts';
+import { deleteQueue, type Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { declareQueue } from '../../api/topology.ts';
+import { CheckFailed } from '../../errors.ts';
+import { allEmpty } from '../../queues/prove-empty.ts';
+import { reassignPolicies } from '../../queues/quorum/policies.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { deliveryLimitOf } from '../../queues/rules/delivery-limit.ts';
+import { deadLetterRoute } from '../../queues/rules/policy.ts';
+import { awaitQuorumCounts, noRoomError, readPolicies, withoutRoom } from './counts.ts';
+import { askIfEmpty } from './empty-queues.ts';
+import { removeEntrances } from './entrances.ts';
+import { policyKinds, putTemporaryPolicy, removeTemporaryPolicies } from './holding.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { type Move, moveMessages, type Route } from './move.ts';
+import { removeOldReplicas } from './old-replicas.ts';
+import { buffersOf } from './plan/operator-policies.ts';
+import { temporaryName } from './plan/record.ts';
+import type { Backlog } from './plan/speed.ts';
+import { isPlaceholder } from './plan/targets.ts';
+import { quorumWithoutLimit } from './quorum-sources.ts';
+import { stopShovels } from './shovel-pool.ts';
 
 export const bufferOf = (queue: string): string => temporaryName(queue, 'holding');
 

@@ -1,20 +1,20 @@
 // Compares the counts before and after a move, and checks that a queue has room for the messages.
 
-import type { Queue } from '../../api/queues.js';
-import { joinNames, queueName } from '../../checks/finding.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.js';
-import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.js';
-import { commandToType } from '../../text/advice.js';
-import { isAccepted, isLifted, wasNamed } from '../engine/consent.js';
-import type { Difference } from '../vhosts/compare-counts.js';
-import { haveExpired } from './expiries.js';
-import { type MigrationRun, messagesIn, type QueuesByName, quorumCountSeconds, sum } from './migration-run.js';
-import { acceptsLoss } from './options.js';
-import { isTemporary } from './plan/record.js';
+import type { Queue } from '../../api/queues.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { policyDefinitionOf, readVhostPolicies } from '../../queues/rules/policy.ts';
+import { lengthLimitsOf, refusesExcess } from '../../queues/rules/room.ts';
+import { commandToType } from '../../text/advice.ts';
+import { isAccepted, isLifted, wasNamed } from '../engine/consent.ts';
+import type { Difference } from '../vhosts/compare-counts.ts';
+import { haveExpired } from './expiries.ts';
+import { type MigrationRun, messagesIn, type QueuesByName, quorumCountSeconds, sum } from './migration-run.ts';
+import { acceptsLoss } from './options.ts';
+import { isTemporary } from './plan/record.ts';
 
 /** Repeats a comparison until nothing is missing or the quorum queues have had time to publish their counts. */
 export async function settledDifferences(run: MigrationRun, compare: () => Promise<readonly Difference[]>) {

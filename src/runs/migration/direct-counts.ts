@@ -1,17 +1,17 @@
 // A run that asks its quorum queues for their counts is faster than the statistics, which are then wrong in both
 // directions. So it either asks for every count, or waits once until the statistics have caught up and uses only those.
 
-import type { Queue } from '../../api/queues.js';
-import { stopwatch } from '../../async/clock.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { amqpShowsAll, type Counts, countByTool, countOverAmqp } from '../../queues/rules/quick-counts.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { awaitQuorumCounts, readPolicies } from './counts.js';
-import { isSilent, type MigrationRun, type QueuesByName, quorumCountSeconds } from './migration-run.js';
-import { isTemporary, temporaryName } from './plan/record.js';
-import { isKept, isLeased, typesOf } from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
-import { briefly, withAmqp } from './ready-counts.js';
+import type { Queue } from '../../api/queues.ts';
+import { stopwatch } from '../../async/clock.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { amqpShowsAll, type Counts, countByTool, countOverAmqp } from '../../queues/rules/quick-counts.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { awaitQuorumCounts, readPolicies } from './counts.ts';
+import { isSilent, type MigrationRun, type QueuesByName, quorumCountSeconds } from './migration-run.ts';
+import { isTemporary, temporaryName } from './plan/record.ts';
+import { isKept, isLeased, typesOf } from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
+import { briefly, withAmqp } from './ready-counts.ts';
 
 export type CountWay = 'tool' | 'amqp';
 
@@ -79,10 +79,13 @@ export class DirectCounts {
   way: CountWay | undefined;
   #caughtUp: Promise<void> | undefined;
 
-  constructor(
-    readonly run: MigrationRun,
-    readonly ways: readonly CountWay[],
-  ) {}
+  readonly run: MigrationRun;
+  readonly ways: readonly CountWay[];
+
+  constructor(run: MigrationRun, ways: readonly CountWay[]) {
+    this.run = run;
+    this.ways = ways;
+  }
 
   /** Takes the first way that counts all queues of the run. Returns false if none does. Nothing may have moved yet. */
   async begin(): Promise<boolean> {

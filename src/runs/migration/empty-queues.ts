@@ -1,9 +1,9 @@
 // Asks `proveEmpty` with the counts and the lock of a migration.
 
-import type { Queue } from '../../api/queues.js';
-import { type Emptiness, proveEmpty } from '../../queues/prove-empty.js';
-import { awaitQuorumCounts } from './counts.js';
-import type { MigrationRun } from './migration-run.js';
+import type { Queue } from '../../api/queues.ts';
+import { type Emptiness, proveEmpty } from '../../queues/prove-empty.ts';
+import { awaitQuorumCounts } from './counts.ts';
+import type { MigrationRun } from './migration-run.ts';
 
 interface Proof {
   readonly vhost?: string;

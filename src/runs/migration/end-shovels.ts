@@ -1,11 +1,11 @@
-import { path } from '../../api/management-api.js';
-import { listParameters, type Parameter } from '../../api/parameters.js';
-import { isFound } from '../../api/refusals.js';
-import { asRecord } from '../../api/shapes.js';
-import { CliError, Locked } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import type { MigrationRun } from './migration-run.js';
-import { isTemporary } from './plan/record.js';
+import { path } from '../../api/management-api.ts';
+import { listParameters, type Parameter } from '../../api/parameters.ts';
+import { isFound } from '../../api/refusals.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { CliError, Locked } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { isTemporary } from './plan/record.ts';
 
 /** After Ctrl-C, shovels get this many ms to empty their queues, because deleting a busy one duplicates messages. */
 const graceMs = 5000;

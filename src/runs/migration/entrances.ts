@@ -1,8 +1,8 @@
 // The exchanges through which shovels and relayed messages reach their queues.
 
-import { deletePolicy, listPolicies, type Policy, putPolicy } from '../../api/policies.js';
-import { deleteQueue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
+import { deletePolicy, listPolicies, type Policy, putPolicy } from '../../api/policies.ts';
+import { deleteQueue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
 import {
   bind,
   type DeclareArguments,
@@ -11,19 +11,19 @@ import {
   deleteExchange,
   listBindings,
   listExchangeNames,
-} from '../../api/topology.js';
-import { requestsAtOnce } from '../../async/side-by-side.js';
+} from '../../api/topology.ts';
+import { requestsAtOnce } from '../../async/side-by-side.ts';
 import {
   declareEntrance,
   entranceDefinition,
   entranceOf,
   entrancePattern,
   openEntrance,
-} from '../../queues/rules/entrance.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { MigrationRun } from './migration-run.js';
-import type { Move } from './move.js';
-import { isTemporary, temporaryName, temporaryPrefix } from './plan/record.js';
+} from '../../queues/rules/entrance.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { MigrationRun } from './migration-run.ts';
+import type { Move } from './move.ts';
+import { isTemporary, temporaryName, temporaryPrefix } from './plan/record.ts';
 
 export interface Entrance {
   readonly name: string;

@@ -1,8 +1,8 @@
 // Any message can have its own TTL, and HTTP does not tell that one has expired. The brokers count it, from 3.10 on.
 
-import { CliError } from '../../errors.js';
-import { linesFromAnyNode } from '../steps/broker-calls.js';
-import type { MigrationRun } from './migration-run.js';
+import { CliError } from '../../errors.ts';
+import { linesFromAnyNode } from '../steps/broker-calls.ts';
+import type { MigrationRun } from './migration-run.ts';
 
 export interface Expiries {
   /** Differs after any broker has restarted. */

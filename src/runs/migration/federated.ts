@@ -1,11 +1,11 @@
 // A federation link has no user, so only the connection limit keeps it out. Removing its policy or upstream would
 // delete its queue in the upstream, where its messages wait.
 
-import { setConnectionLimit } from '../../api/limits.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { federatedExchanges, hasFederationKey, reachedQueues } from '../../queues/rules/routes.js';
-import { connectionsIn, disconnect } from '../vhosts/connections.js';
-import type { MigrationRun } from './migration-run.js';
+import { setConnectionLimit } from '../../api/limits.ts';
+import { deadLetterRoute } from '../../queues/rules/policy.ts';
+import { federatedExchanges, hasFederationKey, reachedQueues } from '../../queues/rules/routes.ts';
+import { connectionsIn, disconnect } from '../vhosts/connections.ts';
+import type { MigrationRun } from './migration-run.ts';
 
 /** Returns the names of the queues that federation links can fill, also with dead letters. */
 export async function fedByLinks(run: MigrationRun): Promise<ReadonlySet<string>> {

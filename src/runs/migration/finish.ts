@@ -1,25 +1,25 @@
-import { setConnectionLimit } from '../../api/limits.js';
-import { hasStatisticsDisabled } from '../../api/overview.js';
-import { listVhostPermissions } from '../../api/permissions.js';
-import { listQueues, type Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { getVhost } from '../../api/vhosts.js';
-import { joinNames } from '../../checks/finding.js';
-import { allEmpty } from '../../queues/prove-empty.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { reachedQueues, readRoutes } from '../../queues/rules/routes.js';
-import { refusesFetch } from '../../queues/single-consumer.js';
-import { commandToType } from '../../text/advice.js';
-import type { ClosingWords } from '../engine/procedure.js';
-import { demandOneSide } from '../steps/one-side.js';
-import { refuseAutoDeleteLoss } from '../vhosts/auto-delete-queues.js';
-import { compareCounts } from '../vhosts/compare-counts.js';
-import { connectionsIn, hasNoUser } from '../vhosts/connections.js';
-import { returnPermissions } from '../vhosts/permissions.js';
-import { lockOut, refuseAllConnections, restoreAccess, shovelsWithoutUser } from './access.js';
-import { besideStates, copyTopology, federate, nextCommands, stopFederation } from './beside.js';
-import { bufferOf, moveAcross, removeBuffers, returnBuffered } from './buffers.js';
+import { setConnectionLimit } from '../../api/limits.ts';
+import { hasStatisticsDisabled } from '../../api/overview.ts';
+import { listVhostPermissions } from '../../api/permissions.ts';
+import { listQueues, type Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { getVhost } from '../../api/vhosts.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { allEmpty } from '../../queues/prove-empty.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
+import { reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
+import { refusesFetch } from '../../queues/single-consumer.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { ClosingWords } from '../engine/procedure.ts';
+import { demandOneSide } from '../steps/one-side.ts';
+import { refuseAutoDeleteLoss } from '../vhosts/auto-delete-queues.ts';
+import { compareCounts } from '../vhosts/compare-counts.ts';
+import { connectionsIn, hasNoUser } from '../vhosts/connections.ts';
+import { returnPermissions } from '../vhosts/permissions.ts';
+import { lockOut, refuseAllConnections, restoreAccess, shovelsWithoutUser } from './access.ts';
+import { besideStates, copyTopology, federate, nextCommands, stopFederation } from './beside.ts';
+import { bufferOf, moveAcross, removeBuffers, returnBuffered } from './buffers.ts';
 import {
   awaitQuorumCounts,
   checkRoom,
@@ -29,17 +29,17 @@ import {
   refuseShortfall,
   reportDifferences,
   settledDifferences,
-} from './counts.js';
-import { askIfEmpty, withMessages } from './empty-queues.js';
-import { removeEntrances } from './entrances.js';
-import { readExpiries } from './expiries.js';
-import { type MigrationRun, messagesIn, sum } from './migration-run.js';
-import { refuseOverflow, restoreOverflow } from './overflow.js';
-import { directionOf, isTemporary, type Migration } from './plan/record.js';
-import { messagesText } from './plan/report.js';
-import { isDeclarable } from './plan/vhost-plan.js';
-import { letInAfter } from './reopen.js';
-import { stopShovels } from './shovel-pool.js';
+} from './counts.ts';
+import { askIfEmpty, withMessages } from './empty-queues.ts';
+import { removeEntrances } from './entrances.ts';
+import { readExpiries } from './expiries.ts';
+import { type MigrationRun, messagesIn, sum } from './migration-run.ts';
+import { refuseOverflow, restoreOverflow } from './overflow.ts';
+import { directionOf, isTemporary, type Migration } from './plan/record.ts';
+import { messagesText } from './plan/report.ts';
+import { isDeclarable } from './plan/vhost-plan.ts';
+import { letInAfter } from './reopen.ts';
+import { stopShovels } from './shovel-pool.ts';
 
 /**
  * Ends a migration to a new virtual host: closes one of the two and moves its messages to the other. The closed one is

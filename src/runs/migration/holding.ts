@@ -1,10 +1,10 @@
 // While a queue is replaced, its messages wait in a holding queue that is as safe as the old one: a quorum queue for a
 // quorum queue, and otherwise a classic queue on the same node, mirrored if the old ones are.
 
-import { printJson } from '../../api/json.js';
-import { connectionLimit } from '../../api/limits.js';
-import { getMessages } from '../../api/messages.js';
-import { hasReadOnlyOperatorPolicies } from '../../api/overview.js';
+import { printJson } from '../../api/json.ts';
+import { connectionLimit } from '../../api/limits.ts';
+import { getMessages } from '../../api/messages.ts';
+import { hasReadOnlyOperatorPolicies } from '../../api/overview.ts';
 import {
   deletePolicy,
   listPolicies,
@@ -12,34 +12,34 @@ import {
   policyBody,
   putPolicy,
   type WholePolicy,
-} from '../../api/policies.js';
-import { deleteQueue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { declareQueue, exchangeItems, listBindings } from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { joinNames } from '../../checks/finding.js';
-import { refuseDeletions } from '../../definitions/policy-losses.js';
-import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../errors.js';
-import { allEmpty } from '../../queues/prove-empty.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { noLimit, type PolicyUser, reassignPolicies } from '../../queues/quorum/policies.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { getDefinition } from '../../queues/rules/delivery-limit.js';
-import { declareEntrance } from '../../queues/rules/entrance.js';
-import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.js';
-import { hasSingleConsumer } from '../../queues/single-consumer.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { awaitQuorumCounts } from './counts.js';
-import { askIfEmpty } from './empty-queues.js';
-import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.js';
-import { fedByLinks } from './federated.js';
-import { demandMembers } from './members.js';
-import { hasMessages, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.js';
-import { type Move, moveMessages } from './move.js';
-import { removeOldReplicas } from './old-replicas.js';
-import { keptQueues } from './plan/kept-queues.js';
-import { holdingQueuesOf, limitingPolicies } from './plan/operator-policies.js';
-import { isTemporary, type Migration, temporaryName, temporaryPrefix } from './plan/record.js';
+} from '../../api/policies.ts';
+import { deleteQueue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { declareQueue, exchangeItems, listBindings } from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { refuseDeletions } from '../../definitions/policy-losses.ts';
+import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../errors.ts';
+import { allEmpty } from '../../queues/prove-empty.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { noLimit, type PolicyUser, reassignPolicies } from '../../queues/quorum/policies.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { getDefinition } from '../../queues/rules/delivery-limit.ts';
+import { declareEntrance } from '../../queues/rules/entrance.ts';
+import { deadLetterRoute, readVhostPolicies } from '../../queues/rules/policy.ts';
+import { hasSingleConsumer } from '../../queues/single-consumer.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { awaitQuorumCounts } from './counts.ts';
+import { askIfEmpty } from './empty-queues.ts';
+import { entrancesOf, openEntrances, openRelays, priorityAbove, removeEntrances } from './entrances.ts';
+import { fedByLinks } from './federated.ts';
+import { demandMembers } from './members.ts';
+import { hasMessages, type MigrationRun, messagesIn, type QueuesByName } from './migration-run.ts';
+import { type Move, moveMessages } from './move.ts';
+import { removeOldReplicas } from './old-replicas.ts';
+import { keptQueues } from './plan/kept-queues.ts';
+import { holdingQueuesOf, limitingPolicies } from './plan/operator-policies.ts';
+import { isTemporary, type Migration, temporaryName, temporaryPrefix } from './plan/record.ts';
 import {
   isKept,
   isLeased,
@@ -49,10 +49,10 @@ import {
   returnsLate,
   typesOf,
   withType,
-} from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
-import { liftQueueLimit } from './queue-limit.js';
-import { quorumWithoutLimit, wasQuorum } from './quorum-sources.js';
+} from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
+import { liftQueueLimit } from './queue-limit.ts';
+import { quorumWithoutLimit, wasQuorum } from './quorum-sources.ts';
 
 export const policyKinds: readonly PolicyKind[] = ['policies', 'operator-policies'];
 

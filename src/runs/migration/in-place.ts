@@ -1,20 +1,20 @@
-import { changeVhost } from '../../cluster/vhosts.js';
-import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { deadLetterRoute, limitOf } from '../../queues/rules/policy.js';
-import { type Routes, reachedQueues } from '../../queues/rules/routes.js';
-import type { ClosingWords } from '../engine/procedure.js';
-import { demandOneSide } from '../steps/one-side.js';
-import { noteFlows, noteStop } from '../steps/watch-flows.js';
-import { refuseAutoDeleteLoss } from '../vhosts/auto-delete-queues.js';
-import type { ExpectedCount } from '../vhosts/compare-counts.js';
-import { compareCounts } from '../vhosts/compare-counts.js';
-import { returnPermissions } from '../vhosts/permissions.js';
-import { lockOut, restoreAccess } from './access.js';
-import { saveBindings } from './bindings.js';
+import { changeVhost } from '../../cluster/vhosts.ts';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../definitions/mirroring-policies.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { duration } from '../../format/time-text.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
+import { type Routes, reachedQueues } from '../../queues/rules/routes.ts';
+import type { ClosingWords } from '../engine/procedure.ts';
+import { demandOneSide } from '../steps/one-side.ts';
+import { noteFlows, noteStop } from '../steps/watch-flows.ts';
+import { refuseAutoDeleteLoss } from '../vhosts/auto-delete-queues.ts';
+import type { ExpectedCount } from '../vhosts/compare-counts.ts';
+import { compareCounts } from '../vhosts/compare-counts.ts';
+import { returnPermissions } from '../vhosts/permissions.ts';
+import { lockOut, restoreAccess } from './access.ts';
+import { saveBindings } from './bindings.ts';
 import {
   awaitQuorumCounts,
   checkRoom,
@@ -26,9 +26,9 @@ import {
   reportDifferences,
   settledDifferences,
   withReadyCounts,
-} from './counts.js';
-import { prepareDirectCounts } from './direct-counts.js';
-import { readExpiries } from './expiries.js';
+} from './counts.ts';
+import { prepareDirectCounts } from './direct-counts.ts';
+import { readExpiries } from './expiries.ts';
 import {
   addKeptQueues,
   countAll,
@@ -40,17 +40,17 @@ import {
   removeHolding,
   renewLeases,
   renewQuorumLeases,
-} from './holding.js';
-import { saveRings } from './keep-keys.js';
-import { demandLeaders } from './leaders.js';
-import { anyFault, awaitMembers, demandMembers } from './members.js';
-import { type MigrationRun, messagesIn, type QueuesByName, sum } from './migration-run.js';
-import { finishDeletions } from './old-replicas.js';
-import type { MigrationRunOptions } from './options.js';
-import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.js';
-import { backlogLifetime } from './plan/expiring-backlog.js';
-import type { Migration } from './plan/record.js';
-import { messagesText } from './plan/report.js';
+} from './holding.ts';
+import { saveRings } from './keep-keys.ts';
+import { demandLeaders } from './leaders.ts';
+import { anyFault, awaitMembers, demandMembers } from './members.ts';
+import { type MigrationRun, messagesIn, type QueuesByName, sum } from './migration-run.ts';
+import { finishDeletions } from './old-replicas.ts';
+import type { MigrationRunOptions } from './options.ts';
+import { refreshOverflow, refuseOverflow, restoreOverflow, restoreOverflowEarly } from './overflow.ts';
+import { backlogLifetime } from './plan/expiring-backlog.ts';
+import type { Migration } from './plan/record.ts';
+import { messagesText } from './plan/report.ts';
 import {
   haveSameArguments,
   inForm,
@@ -60,13 +60,13 @@ import {
   replacedQueues,
   returnsLate,
   typesOf,
-} from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
-import { restoreQueueLimit } from './queue-limit.js';
-import { wasQuorum } from './quorum-sources.js';
-import { tryAmqp } from './ready-counts.js';
-import { divert, fedByDeadLetters } from './relays.js';
-import { replaceQueues, restoreQueues } from './replace.js';
+} from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
+import { restoreQueueLimit } from './queue-limit.ts';
+import { wasQuorum } from './quorum-sources.ts';
+import { tryAmqp } from './ready-counts.ts';
+import { divert, fedByDeadLetters } from './relays.ts';
+import { replaceQueues, restoreQueues } from './replace.ts';
 
 /** Converts the queues under their own names. Each state can be repeated from any point at which it was interrupted. */
 export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {

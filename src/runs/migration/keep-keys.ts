@@ -1,14 +1,14 @@
 // Keeps the keys of consistent-hash exchanges with their queues.
 
-import { type Binding, listExchangeNames } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
-import { CheckFailed } from '../../errors.js';
-import { readRoutes } from '../../queues/rules/routes.js';
-import { isAccepted, isLifted } from '../engine/consent.js';
-import { addBinding, bindAgain } from '../vhosts/bindings.js';
-import { type Ring, readRings } from '../vhosts/hash-rings.js';
-import { isSilent, type MigrationRun } from './migration-run.js';
-import { isPlaceholder } from './plan/targets.js';
+import { type Binding, listExchangeNames } from '../../api/topology.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { CheckFailed } from '../../errors.ts';
+import { readRoutes } from '../../queues/rules/routes.ts';
+import { isAccepted, isLifted } from '../engine/consent.ts';
+import { addBinding, bindAgain } from '../vhosts/bindings.ts';
+import { type Ring, readRings } from '../vhosts/hash-rings.ts';
+import { isSilent, type MigrationRun } from './migration-run.ts';
+import { isPlaceholder } from './plan/targets.ts';
 
 /** Records the rings before their first change. Throws CheckFailed if one cannot be kept. */
 export async function saveRings(run: MigrationRun): Promise<void> {

@@ -1,18 +1,18 @@
 // The broker drops a request whose client has gone. A quorum queue whose declaration ends like that is listed as running,
 // but never holds its first election.
 
-import { connectionLimit } from '../../api/limits.js';
-import { deleteQueue, quorumStatus } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { listBindings } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
-import { asUnknown, CheckFailed, CliError } from '../../errors.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { binaryOf, linesFromAnyNode } from '../steps/broker-calls.js';
-import { hasMessages, type MigrationRun } from './migration-run.js';
-import { inForm } from './plan/targets.js';
+import { connectionLimit } from '../../api/limits.ts';
+import { deleteQueue, quorumStatus } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { listBindings } from '../../api/topology.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { asUnknown, CheckFailed, CliError } from '../../errors.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { binaryOf, linesFromAnyNode } from '../steps/broker-calls.ts';
+import { hasMessages, type MigrationRun } from './migration-run.ts';
+import { inForm } from './plan/targets.ts';
 
 /**
  * Repairs the new quorum queues that an earlier process may have left without a leader. The node tool starts their

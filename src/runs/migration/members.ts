@@ -1,20 +1,20 @@
 // What a migration demands of the members before a step that cannot be undone.
 
-import { joinNames } from '../../checks/finding.js';
-import { readMemberStates } from '../../cluster/member-states.js';
-import { mayRunApart } from '../../cluster/other-sides.js';
-import { CheckFailed } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import type { MigrationRun } from './migration-run.js';
+import { joinNames } from '../../checks/finding.ts';
+import { readMemberStates } from '../../cluster/member-states.ts';
+import { mayRunApart } from '../../cluster/other-sides.ts';
+import { CheckFailed } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { MigrationRun } from './migration-run.ts';
 
 type Fault = 'split' | 'missing' | 'alarmed';
 
 /** A member keeps a step from being safe, or from advancing. The runner adds the remedy for a missing or split one. */
 export class MemberFault extends CheckFailed {
-  constructor(
-    readonly fault: Fault | 'unknown',
-    readonly nodes: readonly string[] = [],
-  ) {
+  readonly fault: Fault | 'unknown';
+  readonly nodes: readonly string[];
+
+  constructor(fault: Fault | 'unknown', nodes: readonly string[] = []) {
     const names = joinNames(nodes);
     const problem = {
       split: `a partition has split the cluster at ${names}`,
@@ -23,6 +23,8 @@ export class MemberFault extends CheckFailed {
       unknown: 'the HTTP API does not show which nodes are running',
     }[fault];
     super(problem, fault === 'missing' || fault === 'split' ? {} : { hint: `Check: ${commandToType('health')}` });
+    this.fault = fault;
+    this.nodes = nodes;
   }
 }
 

@@ -1,30 +1,30 @@
-import { printJson } from '../../api/json.js';
-import { bulkRequests, type ManagementApi } from '../../api/management-api.js';
-import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.js';
-import { listEveryQueue, listQueueRecords, type Queue } from '../../api/queues.js';
-import { QueueUnlisted } from '../../api/unlisted-queues.js';
-import { requestsAtOnce } from '../../async/side-by-side.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { commandOfRun } from '../../cluster/stored-runs/lock-record.js';
-import { storedMigration } from '../../cluster/stored-runs/migration-objects.js';
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import { Unavailable } from '../../errors.js';
-import { quorumCountLagMs } from '../../queues/message-counts.js';
-import { judgeCount } from '../../queues/prove-empty.js';
-import { type Routes, readRoutes } from '../../queues/rules/routes.js';
-import { commandToType } from '../../text/advice.js';
-import { changeEach } from '../engine/change-each.js';
-import type { Engine } from '../engine/engine.js';
-import { StateWork } from '../engine/state-work.js';
-import type { Poll, PollOptions } from '../engine/wait-until.js';
-import type { VhostRun } from '../vhosts/vhost-run.js';
-import type { DirectCounts } from './direct-counts.js';
-import type { Expiries } from './expiries.js';
-import { anyFault, demandMembers } from './members.js';
-import { isTemporary, type Migration, migrationParameter, storeMigration } from './plan/record.js';
-import { measureRoundTrip } from './plan/speed.js';
-import type { CountReady } from './ready-counts.js';
-import { SharedLists } from './shared-lists.js';
+import { printJson } from '../../api/json.ts';
+import { bulkRequests, type ManagementApi } from '../../api/management-api.ts';
+import { deleteGlobalParameter, getGlobalParameter } from '../../api/parameters.ts';
+import { listEveryQueue, listQueueRecords, type Queue } from '../../api/queues.ts';
+import { QueueUnlisted } from '../../api/unlisted-queues.ts';
+import { requestsAtOnce } from '../../async/side-by-side.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { commandOfRun } from '../../cluster/stored-runs/lock-record.ts';
+import { storedMigration } from '../../cluster/stored-runs/migration-objects.ts';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import { Unavailable } from '../../errors.ts';
+import { quorumCountLagMs } from '../../queues/message-counts.ts';
+import { judgeCount } from '../../queues/prove-empty.ts';
+import { type Routes, readRoutes } from '../../queues/rules/routes.ts';
+import { commandToType } from '../../text/advice.ts';
+import { changeEach } from '../engine/change-each.ts';
+import type { Engine } from '../engine/engine.ts';
+import { StateWork } from '../engine/state-work.ts';
+import type { Poll, PollOptions } from '../engine/wait-until.ts';
+import type { VhostRun } from '../vhosts/vhost-run.ts';
+import type { DirectCounts } from './direct-counts.ts';
+import type { Expiries } from './expiries.ts';
+import { anyFault, demandMembers } from './members.ts';
+import { isTemporary, type Migration, migrationParameter, storeMigration } from './plan/record.ts';
+import { measureRoundTrip } from './plan/speed.ts';
+import type { CountReady } from './ready-counts.ts';
+import { SharedLists } from './shared-lists.ts';
 
 export type QueuesByName = ReadonlyMap<string, Queue>;
 
@@ -48,15 +48,17 @@ export class MigrationRun extends StateWork implements VhostRun {
   #roundTrip: number | undefined;
   #lockCheck = { at: Number.NEGATIVE_INFINITY, passed: Promise.resolve() };
 
-  constructor(
-    engine: Engine,
-    public record: Migration,
-    /** Of RabbitMQ. */
-    readonly version: string,
-    /** The user that rabbitctl logs in as. */
-    readonly user: string,
-  ) {
+  public record: Migration;
+  /** Of RabbitMQ. */
+  readonly version: string;
+  /** The user that rabbitctl logs in as. */
+  readonly user: string;
+
+  constructor(engine: Engine, record: Migration, version: string, user: string) {
     super(engine);
+    this.record = record;
+    this.version = version;
+    this.user = user;
     this.cluster = engine.cluster;
     this.lists = new SharedLists(engine.cluster.api, engine.clock, () => this.record.access !== undefined);
     this.api = this.lists.api;

@@ -1,15 +1,15 @@
-import { listQueues } from '../../api/queues.js';
-import { joinNames } from '../../checks/finding.js';
-import { asUnknown, TimedOut } from '../../errors.js';
-import { countColumns, findWithheld } from '../../queues/withheld-messages.js';
-import { commandToType } from '../../text/advice.js';
-import { localUri, progressText } from '../steps/shovels.js';
-import { withheldBlockers } from '../vhosts/withheld-findings.js';
-import { admitOnly } from './federated.js';
-import { type MigrationRun, sum } from './migration-run.js';
-import type { Backlog } from './plan/speed.js';
-import { ShovelPool, stopShovels } from './shovel-pool.js';
-import { SourceCounts } from './source-counts.js';
+import { listQueues } from '../../api/queues.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { asUnknown, TimedOut } from '../../errors.ts';
+import { countColumns, findWithheld } from '../../queues/withheld-messages.ts';
+import { commandToType } from '../../text/advice.ts';
+import { localUri, progressText } from '../steps/shovels.ts';
+import { withheldBlockers } from '../vhosts/withheld-findings.ts';
+import { admitOnly } from './federated.ts';
+import { type MigrationRun, sum } from './migration-run.ts';
+import type { Backlog } from './plan/speed.ts';
+import { ShovelPool, stopShovels } from './shovel-pool.ts';
+import { SourceCounts } from './source-counts.ts';
 
 export { localUri, progressText };
 

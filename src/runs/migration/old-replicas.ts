@@ -1,20 +1,20 @@
 // Raft knows a quorum queue only by its name. A node that misses the deletion keeps its replica, which can win an
 // election in the next queue of that name and overwrite it. So the name stays unused until that node is back.
 
-import { connectionLimit } from '../../api/limits.js';
-import { deleteQueue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { declareQueue } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
-import { CheckFailed } from '../../errors.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { commandToType } from '../../text/advice.js';
-import { lockOut, refuseAllConnections } from './access.js';
-import { electLeaders, hasLeader } from './leaders.js';
-import { awaitMembers, demandMembers, findFault } from './members.js';
-import { hasMessages, type MigrationRun } from './migration-run.js';
-import { inForm, isPlaceholder, placeholderMark, replacedQueues } from './plan/targets.js';
-import { wasQuorum } from './quorum-sources.js';
+import { connectionLimit } from '../../api/limits.ts';
+import { deleteQueue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { declareQueue } from '../../api/topology.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { commandToType } from '../../text/advice.ts';
+import { lockOut, refuseAllConnections } from './access.ts';
+import { electLeaders, hasLeader } from './leaders.ts';
+import { awaitMembers, demandMembers, findFault } from './members.ts';
+import { hasMessages, type MigrationRun } from './migration-run.ts';
+import { inForm, isPlaceholder, placeholderMark, replacedQueues } from './plan/targets.ts';
+import { wasQuorum } from './quorum-sources.ts';
 
 /**
  * Completes the interrupted deletions of quorum queues, and returns the names that the caller must declare again, with

@@ -1,9 +1,9 @@
-import { type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.js';
-import { type OperationFlags, runOptionsOf } from '../options/operation-flags.js';
-import type { Plan } from '../records/plan.js';
-import type { Speed } from './plan/speed.js';
-import type { PlannedSettings } from './plan/survey.js';
-import type { Selection } from './plan/vhost-plan.js';
+import { type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.ts';
+import { type OperationFlags, runOptionsOf } from '../options/operation-flags.ts';
+import type { Plan } from '../records/plan.ts';
+import type { Speed } from './plan/speed.ts';
+import type { PlannedSettings } from './plan/survey.ts';
+import type { Selection } from './plan/vhost-plan.ts';
 
 export interface MigrationRunOptions extends RunOptions {
   /** The selected queues, or how a migration to a new virtual host ends. */

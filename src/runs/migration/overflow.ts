@@ -2,24 +2,24 @@
 // instead, so the rest stays in the source. A quorum queue refuses late, and drops its excess once that policy is gone.
 
 import { isDeepStrictEqual } from 'node:util';
-import { hasStatisticsDisabled } from '../../api/overview.js';
-import { listPolicies } from '../../api/policies.js';
-import { listQueues, type Queue } from '../../api/queues.js';
-import { QueueUnlisted } from '../../api/unlisted-queues.js';
-import { joinNames } from '../../checks/finding.js';
-import { CheckFailed, TimedOut } from '../../errors.js';
-import { patternMatches } from '../../queues/policies.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { currentPolicy, exactPatterns, withDefaults } from '../../queues/quorum/policies.js';
-import { limitOf, policyDefinitionOf } from '../../queues/rules/policy.js';
-import { overflowInMove } from '../../queues/rules/room.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { grouped } from '../vhosts/bindings.js';
-import { allowsLoss, awaitQuorumCounts, excessFinding, mayDropExcess, readPolicies } from './counts.js';
-import { priorityAbove } from './entrances.js';
-import { removeTemporaryPolicies, writePolicy } from './holding.js';
-import { type MigrationRun, messagesIn, sum } from './migration-run.js';
-import { digest, isTemporary, temporaryPrefix } from './plan/record.js';
+import { hasStatisticsDisabled } from '../../api/overview.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { listQueues, type Queue } from '../../api/queues.ts';
+import { QueueUnlisted } from '../../api/unlisted-queues.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { CheckFailed, TimedOut } from '../../errors.ts';
+import { patternMatches } from '../../queues/policies.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { currentPolicy, exactPatterns, withDefaults } from '../../queues/quorum/policies.ts';
+import { limitOf, policyDefinitionOf } from '../../queues/rules/policy.ts';
+import { overflowInMove } from '../../queues/rules/room.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { grouped } from '../vhosts/bindings.ts';
+import { allowsLoss, awaitQuorumCounts, excessFinding, mayDropExcess, readPolicies } from './counts.ts';
+import { priorityAbove } from './entrances.ts';
+import { removeTemporaryPolicies, writePolicy } from './holding.ts';
+import { type MigrationRun, messagesIn, sum } from './migration-run.ts';
+import { digest, isTemporary, temporaryPrefix } from './plan/record.ts';
 
 const prefix = `${temporaryPrefix}overflow-`;
 

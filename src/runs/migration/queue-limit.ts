@@ -1,9 +1,9 @@
 // The temporary queues of a run in place count against max-queues, so the run lifts a limit that could be in its way.
 
-import { listVhostLimits } from '../../api/limits.js';
-import { path } from '../../api/management-api.js';
-import type { MigrationRun } from './migration-run.js';
-import { isTight } from './plan/window-checks.js';
+import { listVhostLimits } from '../../api/limits.ts';
+import { path } from '../../api/management-api.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { isTight } from './plan/window-checks.ts';
 
 /** Records the limit first, so that any machine can restore it. Throws API errors. */
 export async function liftQueueLimit(run: MigrationRun): Promise<void> {

@@ -1,16 +1,16 @@
 // A quorum queue publishes its count late, and the broker deletes it even if it has messages.
 
-import { setConnectionLimit } from '../../api/limits.js';
-import { allEmpty, type Emptiness } from '../../queues/prove-empty.js';
-import type { Settings } from '../../queues/quorum/settings.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { connectionsIn, hasNoUser } from '../vhosts/connections.js';
-import { refuseAllConnections } from './access.js';
-import { awaitQuorumCounts } from './counts.js';
-import { askIfEmpty } from './empty-queues.js';
-import type { MigrationRun } from './migration-run.js';
-import { typesOf } from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
+import { setConnectionLimit } from '../../api/limits.ts';
+import { allEmpty, type Emptiness } from '../../queues/prove-empty.ts';
+import type { Settings } from '../../queues/quorum/settings.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { connectionsIn, hasNoUser } from '../vhosts/connections.ts';
+import { refuseAllConnections } from './access.ts';
+import { awaitQuorumCounts } from './counts.ts';
+import { askIfEmpty } from './empty-queues.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { typesOf } from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
 
 export const wasQuorum = (queue: PlannedQueue): boolean => typesOf(queue).from === 'quorum';
 

@@ -2,17 +2,17 @@
 // answers 0. So such a count can prove that messages are there, but never that a queue is empty.
 
 import { hostname } from 'node:os';
-import { openAmqp, reachAmqp } from '../../amqp/open.js';
-import type { AmqpSession } from '../../amqp/session.js';
-import { parseEndpoint } from '../../api/api-settings.js';
-import { getListeners } from '../../api/overview.js';
-import { systemClock } from '../../async/clock.js';
-import { onAbort } from '../../async/on-abort.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { hostOf } from '../../config/addresses.js';
-import { asUnknown } from '../../errors.js';
-import { withTimeLimit } from '../engine/wait-until.js';
+import { openAmqp, reachAmqp } from '../../amqp/open.ts';
+import type { AmqpSession } from '../../amqp/session.ts';
+import { parseEndpoint } from '../../api/api-settings.ts';
+import { getListeners } from '../../api/overview.ts';
+import { systemClock } from '../../async/clock.ts';
+import { onAbort } from '../../async/on-abort.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { hostOf } from '../../config/addresses.ts';
+import { asUnknown } from '../../errors.ts';
+import { withTimeLimit } from '../engine/wait-until.ts';
 
 /** Counts the ready messages of those named quorum queues that have no consumer. Undefined if AMQP fails. */
 export type CountReady = (names: readonly string[]) => Promise<ReadonlyMap<string, number> | undefined>;

@@ -1,22 +1,22 @@
 // A relay is an exchange with the bindings of a queue, and leads to its holding queue. It catches the messages that the
 // broker routes by itself while clients are out, and keeps auto-delete exchanges alive.
 
-import type { Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { type Binding, bindingsBetween, type Exchange, exchangeItems, unbind } from '../../api/topology.js';
-import { collectItems } from '../../async/items.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { declareEntrance } from '../../queues/rules/entrance.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { reachedQueues } from '../../queues/rules/routes.js';
-import { addBinding, lacking } from '../vhosts/bindings.js';
-import { byQueue, explicitBindings, saveBindings } from './bindings.js';
-import { readPolicies } from './counts.js';
-import { markRings } from './keep-keys.js';
-import type { MigrationRun } from './migration-run.js';
-import { isTemporary, temporaryName } from './plan/record.js';
-import { isLeased, replacedQueues, typesOf } from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
+import type { Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { type Binding, bindingsBetween, type Exchange, exchangeItems, unbind } from '../../api/topology.ts';
+import { collectItems } from '../../async/items.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { declareEntrance } from '../../queues/rules/entrance.ts';
+import { deadLetterRoute } from '../../queues/rules/policy.ts';
+import { reachedQueues } from '../../queues/rules/routes.ts';
+import { addBinding, lacking } from '../vhosts/bindings.ts';
+import { byQueue, explicitBindings, saveBindings } from './bindings.ts';
+import { readPolicies } from './counts.ts';
+import { markRings } from './keep-keys.ts';
+import type { MigrationRun } from './migration-run.ts';
+import { isTemporary, temporaryName } from './plan/record.ts';
+import { isLeased, replacedQueues, typesOf } from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
 
 /** Moves the bindings of the queues to their relays. A message that comes between the two requests arrives twice. */
 export async function divert(run: MigrationRun, queues: readonly PlannedQueue[]): Promise<void> {

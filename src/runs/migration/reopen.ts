@@ -1,10 +1,10 @@
 // Returns the held messages and lets the clients in, for an abort and for a run that fails before its first deletion.
 
-import { setConnectionLimit } from '../../api/limits.js';
-import { CliError, Interrupted, Locked } from '../../errors.js';
-import { deadLetterRoute } from '../../queues/rules/policy.js';
-import { Paused } from '../engine/engine.js';
-import { restoreAccess } from './access.js';
+import { setConnectionLimit } from '../../api/limits.ts';
+import { CliError, Interrupted, Locked } from '../../errors.ts';
+import { deadLetterRoute } from '../../queues/rules/policy.ts';
+import { Paused } from '../engine/engine.ts';
+import { restoreAccess } from './access.ts';
 import {
   awaitQuorumCounts,
   missingText,
@@ -12,23 +12,23 @@ import {
   reportDifferences,
   settledDifferences,
   withoutRoom,
-} from './counts.js';
-import { endShovels } from './end-shovels.js';
-import { countAll, forwardExpired, heldFor, holdingNames, mayHold } from './holding.js';
-import { compareWith, inOldQueue, letIn, moveHeld, returnLeased } from './in-place.js';
-import { restoreRings } from './keep-keys.js';
-import { noLeaderError, repairLeaders } from './leaders.js';
-import { demandMembers } from './members.js';
-import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.js';
-import { finishDeletions, placeholderError } from './old-replicas.js';
-import { fallsIntoGap } from './plan/kept-queues.js';
-import { messagesText } from './plan/report.js';
-import { oldDeclaration, returnsLate } from './plan/targets.js';
-import type { PlannedQueue } from './plan/vhost-plan.js';
-import { wasQuorum } from './quorum-sources.js';
-import { relayedQueues } from './relays.js';
-import { restoreQueues } from './replace.js';
-import { stopShovels } from './shovel-pool.js';
+} from './counts.ts';
+import { endShovels } from './end-shovels.ts';
+import { countAll, forwardExpired, heldFor, holdingNames, mayHold } from './holding.ts';
+import { compareWith, inOldQueue, letIn, moveHeld, returnLeased } from './in-place.ts';
+import { restoreRings } from './keep-keys.ts';
+import { noLeaderError, repairLeaders } from './leaders.ts';
+import { demandMembers } from './members.ts';
+import { isSilent, type MigrationRun, messagesIn, sum } from './migration-run.ts';
+import { finishDeletions, placeholderError } from './old-replicas.ts';
+import { fallsIntoGap } from './plan/kept-queues.ts';
+import { messagesText } from './plan/report.ts';
+import { oldDeclaration, returnsLate } from './plan/targets.ts';
+import type { PlannedQueue } from './plan/vhost-plan.ts';
+import { wasQuorum } from './quorum-sources.ts';
+import { relayedQueues } from './relays.ts';
+import { restoreQueues } from './replace.ts';
+import { stopShovels } from './shovel-pool.ts';
 
 /**
  * Returns all held messages to the queues of their names, of whichever type these are, and lets the clients in. They are

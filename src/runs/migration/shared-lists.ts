@@ -1,7 +1,7 @@
 // While clients are out, steps in a row need the same lists. They share one answer until the run writes or waits.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Clock } from '../../async/clock.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Clock } from '../../async/clock.ts';
 
 /** Messages expire and nodes fail without a write of the run. */
 const longestMs = 1000;
@@ -16,11 +16,12 @@ export class SharedLists {
   #answers: Answers = new Map();
   readonly #settings: Answers = new Map();
 
-  constructor(
-    api: ManagementApi,
-    readonly clock: Clock,
-    readonly areClientsOut: () => boolean,
-  ) {
+  readonly clock: Clock;
+  readonly areClientsOut: () => boolean;
+
+  constructor(api: ManagementApi, clock: Clock, areClientsOut: () => boolean) {
+    this.clock = clock;
+    this.areClientsOut = areClientsOut;
     this.api = {
       get url() {
         return api.url;

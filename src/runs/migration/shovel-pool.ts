@@ -1,15 +1,15 @@
-import { connectionLimit } from '../../api/limits.js';
-import { deleteParameter, listParameters } from '../../api/parameters.js';
-import { isFound } from '../../api/refusals.js';
-import { deleteExchange } from '../../api/topology.js';
-import { requestsAtOnce } from '../../async/side-by-side.js';
-import { DataError } from '../../errors.js';
-import { reviveShovelSupervisors } from '../steps/shovel-supervisor.js';
-import { bytesInFlight, prefetchFor, putShovel } from '../steps/shovels.js';
-import { declareGuard, entrancesOf, exchangeOf, needsGuard, openEntrances, openTarget } from './entrances.js';
-import type { MigrationRun } from './migration-run.js';
-import type { Move, Route } from './move.js';
-import { isTemporary } from './plan/record.js';
+import { connectionLimit } from '../../api/limits.ts';
+import { deleteParameter, listParameters } from '../../api/parameters.ts';
+import { isFound } from '../../api/refusals.ts';
+import { deleteExchange } from '../../api/topology.ts';
+import { requestsAtOnce } from '../../async/side-by-side.ts';
+import { DataError } from '../../errors.ts';
+import { reviveShovelSupervisors } from '../steps/shovel-supervisor.ts';
+import { bytesInFlight, prefetchFor, putShovel } from '../steps/shovels.ts';
+import { declareGuard, entrancesOf, exchangeOf, needsGuard, openEntrances, openTarget } from './entrances.ts';
+import type { MigrationRun } from './migration-run.ts';
+import type { Move, Route } from './move.ts';
+import { isTemporary } from './plan/record.ts';
 
 /** Shovels that run at a time for long queues, and for short ones. Both share the same memory. */
 const [longShovels, shortShovels] = [4, 64];
@@ -31,11 +31,12 @@ export class ShovelPool {
   /** The numbers of messages after which the shovels that start now delete themselves. */
   #countOf: ((move: Move) => number) | undefined;
 
-  constructor(
-    readonly run: MigrationRun,
-    readonly route: Route,
-    running: Iterable<string>,
-  ) {
+  readonly run: MigrationRun;
+  readonly route: Route;
+
+  constructor(run: MigrationRun, route: Route, running: Iterable<string>) {
+    this.run = run;
+    this.route = route;
     this.#running = new Map([...running].map((name) => [name, bytesInFlight]));
   }
 

@@ -1,8 +1,8 @@
-import { getQueue, listQueues, type Queue } from '../../api/queues.js';
-import { isFound } from '../../api/refusals.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { type MigrationRun, messagesIn } from './migration-run.js';
+import { getQueue, listQueues, type Queue } from '../../api/queues.ts';
+import { isFound } from '../../api/refusals.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { type MigrationRun, messagesIn } from './migration-run.ts';
 
 /** One request for a single queue costs about as much as this many rows of a list. */
 const rowsPerRequest = 16;
@@ -13,11 +13,15 @@ export class SourceCounts {
   /** Only a list has their counts. */
   #quorum = new Set<string>();
 
-  constructor(
-    readonly run: MigrationRun,
-    readonly vhost: string,
-    readonly names: readonly string[],
-  ) {}
+  readonly run: MigrationRun;
+  readonly vhost: string;
+  readonly names: readonly string[];
+
+  constructor(run: MigrationRun, vhost: string, names: readonly string[]) {
+    this.run = run;
+    this.vhost = vhost;
+    this.names = names;
+  }
 
   of(name: string): number {
     return messagesIn(this.#queues, name);

@@ -1,25 +1,25 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listVhostPermissions } from '../../api/permissions.js';
-import { listEveryQueue } from '../../api/queues.js';
-import { emptyIfNotFound } from '../../api/refusals.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { commandsWithoutLock } from '../../cluster/stored-runs/migration-objects.js';
-import { CheckFailed } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { localTime } from '../../format/time-text.js';
-import { typeOfQueue } from '../../queues/quorum/convert.js';
-import { commandToType } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
-import type { RunProgress } from '../engine/procedure.js';
-import type { QueueStatus } from '../progress/status-text.js';
-import { grouped } from '../vhosts/bindings.js';
-import { connectionsIn, connectionText, hasNoUser } from '../vhosts/connections.js';
-import { nextCommands } from './beside.js';
-import { bufferOf } from './buffers.js';
-import { holdingNames } from './holding.js';
-import type { QueuesByName } from './migration-run.js';
-import type { MigrationRunPlan } from './options.js';
-import { type Migration, parseMigration, readMigrations } from './plan/record.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listVhostPermissions } from '../../api/permissions.ts';
+import { listEveryQueue } from '../../api/queues.ts';
+import { emptyIfNotFound } from '../../api/refusals.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { commandsWithoutLock } from '../../cluster/stored-runs/migration-objects.ts';
+import { CheckFailed } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { localTime } from '../../format/time-text.ts';
+import { typeOfQueue } from '../../queues/quorum/convert.ts';
+import { commandToType } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import type { RunProgress } from '../engine/procedure.ts';
+import type { QueueStatus } from '../progress/status-text.ts';
+import { grouped } from '../vhosts/bindings.ts';
+import { connectionsIn, connectionText, hasNoUser } from '../vhosts/connections.ts';
+import { nextCommands } from './beside.ts';
+import { bufferOf } from './buffers.ts';
+import { holdingNames } from './holding.ts';
+import type { QueuesByName } from './migration-run.ts';
+import type { MigrationRunPlan } from './options.ts';
+import { type Migration, parseMigration, readMigrations } from './plan/record.ts';
 
 /** Names every queue that holds messages of an open migration or of the run with this plan. */
 export async function migrationStatus(cluster: Cluster, plan?: MigrationRunPlan): Promise<RunProgress> {

@@ -1,4 +1,4 @@
-import type { RunTexts } from '../progress/run-texts.js';
+import type { RunTexts } from '../progress/run-texts.ts';
 
 export const migrationTexts: RunTexts = {
   course: () => 'If the run stops, you can resume or abort it from any machine.',

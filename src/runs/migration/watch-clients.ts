@@ -1,11 +1,11 @@
-import { notChecked, toVerdicts } from '../../checks/preflight/verdict.js';
-import { asUnknown } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { saveNotes } from '../steps/application-notes.js';
-import { reportInventory } from '../steps/report-inventory.js';
-import { noteApplications, watchApplications } from '../steps/watch-applications.js';
-import { refusalReminder } from './plan/client-checks.js';
-import { directionOf, type Migration } from './plan/record.js';
+import { notChecked, toVerdicts } from '../../checks/preflight/verdict.ts';
+import { asUnknown } from '../../errors.ts';
+import type { Engine } from '../engine/engine.ts';
+import { saveNotes } from '../steps/application-notes.ts';
+import { reportInventory } from '../steps/report-inventory.ts';
+import { noteApplications, watchApplications } from '../steps/watch-applications.ts';
+import { refusalReminder } from './plan/client-checks.ts';
+import { directionOf, type Migration } from './plan/record.ts';
 
 /** Compares the applications after a migration, apart from what it has changed on purpose. Throws Paused. */
 export async function watchAfterMigration(engine: Engine, migration: Migration): Promise<void> {

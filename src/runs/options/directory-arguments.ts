@@ -1,7 +1,7 @@
-import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.js';
-import { UsageError } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { type Action, actions } from './operation-flags.js';
+import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.ts';
+import { UsageError } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { type Action, actions } from './operation-flags.ts';
 
 export interface DirectoryArguments {
   readonly action: Action;

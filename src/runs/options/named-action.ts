@@ -1,5 +1,5 @@
-import { UsageError } from '../../errors.js';
-import { actions } from './operation-flags.js';
+import { UsageError } from '../../errors.ts';
+import { actions } from './operation-flags.ts';
 
 /** Parses the arguments of an operation on one object: `NAME`, `plan NAME`, `status`, `history RUN` … Throws UsageError. */
 export function parseNamedAction(words: readonly string[]) {

@@ -1,7 +1,7 @@
-import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.js';
-import { UsageError } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { type Action, actions, checkOptions, type HasStates, type OperationFlags } from './operation-flags.js';
+import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.ts';
+import { UsageError } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { type Action, actions, checkOptions, type HasStates, type OperationFlags } from './operation-flags.ts';
 
 /** Parsed arguments of a node operation: `NODE`, `plan NODE`, `status`, `history RUN` … */
 export interface NodeArguments {

@@ -1,18 +1,18 @@
 import { resolve } from 'node:path';
-import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.ts';
 import {
   defaultOptions,
   type Hook,
   type Override,
   overrides,
   type RunOptions,
-} from '../../cluster/stored-runs/run-options.js';
-import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.js';
-import { UsageError } from '../../errors.js';
-import type { CommandTemplates } from '../../machines/packages/command.js';
-import { anyPackageSystem } from '../../machines/packages/package-systems.js';
-import { isWindows } from '../../system/platform.js';
-import { nearest } from '../../text/nearest.js';
+} from '../../cluster/stored-runs/run-options.ts';
+import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.ts';
+import { UsageError } from '../../errors.ts';
+import type { CommandTemplates } from '../../machines/packages/command.ts';
+import { anyPackageSystem } from '../../machines/packages/package-systems.ts';
+import { isWindows } from '../../system/platform.ts';
+import { nearest } from '../../text/nearest.ts';
 
 /** The subcommands of every operation. */
 export const actions = ['plan', 'run', 'status', 'resume', 'abort', 'history'] as const;

@@ -1,12 +1,12 @@
-import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.js';
-import { type Verdict, withAdvice } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { collectFacts } from '../../diagnosis/collect-facts.js';
-import { diagnose } from '../../diagnosis/diagnose.js';
-import { concernsCluster, explanation } from '../../diagnosis/incident.js';
-import { largestSide } from '../../diagnosis/sides.js';
-import { commandToType, lines } from '../../text/advice.js';
+import { goneForGoodAdvice } from '../../checks/nodes/lost-majority.ts';
+import { type Verdict, withAdvice } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { collectFacts } from '../../diagnosis/collect-facts.ts';
+import { diagnose } from '../../diagnosis/diagnose.ts';
+import { concernsCluster, explanation } from '../../diagnosis/incident.ts';
+import { largestSide } from '../../diagnosis/sides.ts';
+import { commandToType, lines } from '../../text/advice.ts';
 
 /** The checks that only see that a joining or leaving node is down or apart. */
 const symptomChecks = ['newcomer', 'leaver', 'membership'];

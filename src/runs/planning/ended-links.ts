@@ -1,10 +1,10 @@
-import { federation } from '../../checks/preflight/federation.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { RunNodes } from '../../cluster/stored-runs/member.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { nothingToDo, type Plan } from '../records/plan.js';
-import { applyOverrides } from './preflight.js';
+import { federation } from '../../checks/preflight/federation.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { nothingToDo, type Plan } from '../records/plan.ts';
+import { applyOverrides } from './preflight.ts';
 
 /** Checks the federation links that a run ends. Every operation with the override gets this check. */
 export async function checkEndedLinks(

@@ -1,8 +1,8 @@
-import { eachMember, toVerdicts, type Verdict } from '../../checks/preflight/verdict.js';
-import type { PluginsAndListeners } from '../../checks/survey/node-plugins.js';
-import { askForPlan } from '../../checks/survey/plan-questions.js';
-import type { MemberSurvey } from '../../checks/survey/survey.js';
-import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
+import { eachMember, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
+import type { PluginsAndListeners } from '../../checks/survey/node-plugins.ts';
+import { askForPlan } from '../../checks/survey/plan-questions.ts';
+import type { MemberSurvey } from '../../checks/survey/survey.ts';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.ts';
 
 const restartingKinds: readonly RunKind[] = ['upgrade', 'upgrade-all-at-once', 'restart', 'restart-node', 'backup'];
 

@@ -1,13 +1,13 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
 import {
   needsPacking,
   packedBytes,
   parameterLimitBytes,
   parameterLimitText,
-} from '../../cluster/stored-runs/packed-records.js';
-import { asUnknown } from '../../errors.js';
-import type { Plan } from '../records/plan.js';
+} from '../../cluster/stored-runs/packed-records.ts';
+import { asUnknown } from '../../errors.ts';
+import type { Plan } from '../records/plan.ts';
 
 /** Blocks a plan that the cluster could not store beside the lock. Other checks report a cluster that does not answer. */
 export async function checkPlanSize(cluster: Cluster, { baseline: _, ...plan }: Plan): Promise<readonly Verdict[]> {

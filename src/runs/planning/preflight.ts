@@ -1,24 +1,24 @@
-import { messageOf } from '../../checks/finding.js';
-import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.js';
-import { countByNode, hasLeader } from '../../checks/survey/baseline.js';
+import { messageOf } from '../../checks/finding.ts';
+import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.ts';
+import { countByNode, hasLeader } from '../../checks/survey/baseline.ts';
 import {
   customDataBase,
   initialProgress,
   type MemberSurvey,
   type NodeProgress,
   type Survey,
-} from '../../checks/survey/survey.js';
-import { takeSurvey } from '../../checks/survey/take-survey.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { matchingNode } from '../../config/addresses.js';
-import { CliError, UsageError } from '../../errors.js';
-import { nearest } from '../../text/nearest.js';
-import type { PlanResult } from '../engine/procedure.js';
-import type { NodePlan } from '../records/plan.js';
-import { notePlugins } from './note-plugins.js';
-import { readBaseline, withBaseline } from './with-baseline.js';
+} from '../../checks/survey/survey.ts';
+import { takeSurvey } from '../../checks/survey/take-survey.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { matchingNode } from '../../config/addresses.ts';
+import { CliError, UsageError } from '../../errors.ts';
+import { nearest } from '../../text/nearest.ts';
+import type { PlanResult } from '../engine/procedure.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { notePlugins } from './note-plugins.ts';
+import { readBaseline, withBaseline } from './with-baseline.ts';
 
 /** How to evaluate a plan. */
 export interface PlanRules {

@@ -1,12 +1,12 @@
-import type { Queue } from '../../api/queues.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import { type Baseline, takeBaseline } from '../../checks/survey/baseline.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown, CliError } from '../../errors.js';
-import { lines } from '../../text/advice.js';
-import type { PlanResult } from '../engine/procedure.js';
-import { nothingToDo, type Plan } from '../records/plan.js';
+import type { Queue } from '../../api/queues.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import { type Baseline, takeBaseline } from '../../checks/survey/baseline.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown, CliError } from '../../errors.ts';
+import { lines } from '../../text/advice.ts';
+import type { PlanResult } from '../engine/procedure.ts';
+import { nothingToDo, type Plan } from '../records/plan.ts';
 
 /** Gives a plan the result of `readBaseline`. Without a baseline a run could not notice a loss, so it is blocked. */
 export function withBaseline<P extends Plan>(

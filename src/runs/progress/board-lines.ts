@@ -1,12 +1,12 @@
-import { runTitle } from '../../cluster/stored-runs/run-kind.js';
-import type { Paint } from '../../format/colours.js';
-import { shortenApart } from '../../format/shorten-apart.js';
-import { stopwatch } from '../../format/time-text.js';
-import type { RunOutcome } from '../records/event.js';
-import type { Activity, Board, NodeRow } from './board.js';
-import type { Tone } from './event-text.js';
-import type { DisplayStyle } from './renderer.js';
-import { stateDescriptions } from './words.js';
+import { runTitle } from '../../cluster/stored-runs/run-kind.ts';
+import type { Paint } from '../../format/colours.ts';
+import { shortenApart } from '../../format/shorten-apart.ts';
+import { stopwatch } from '../../format/time-text.ts';
+import type { RunOutcome } from '../records/event.ts';
+import type { Activity, Board, NodeRow } from './board.ts';
+import type { Tone } from './event-text.ts';
+import type { DisplayStyle } from './renderer.ts';
+import { stateDescriptions } from './words.ts';
 
 export interface Frame {
   /** ms since 1970. */

@@ -1,6 +1,6 @@
-import { clusterStates, type StateName } from '../../cluster/stored-runs/state-name.js';
-import type { Package } from '../../machines/packages/package-manager.js';
-import type { RunEvent } from '../records/event.js';
+import { clusterStates, type StateName } from '../../cluster/stored-runs/state-name.ts';
+import type { Package } from '../../machines/packages/package-manager.ts';
+import type { RunEvent } from '../records/event.ts';
 
 /** The current activity of a node or the whole cluster. */
 export interface Activity {

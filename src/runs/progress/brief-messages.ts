@@ -1,13 +1,13 @@
-import { groupByMessage } from '../../checks/finding.js';
-import type { StoredVerdict } from '../../checks/preflight/verdict.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { type Paint, painter } from '../../format/colours.js';
-import { flagOfNote, type RunEvent } from '../records/event.js';
-import type { Board } from './board.js';
-import { eventLines } from './event-text.js';
-import { verdictLines } from './plan-text.js';
-import type { DisplayStyle } from './renderer.js';
-import { ShownWarnings } from './shown-warnings.js';
+import { groupByMessage } from '../../checks/finding.ts';
+import type { StoredVerdict } from '../../checks/preflight/verdict.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { type Paint, painter } from '../../format/colours.ts';
+import { flagOfNote, type RunEvent } from '../records/event.ts';
+import type { Board } from './board.ts';
+import { eventLines } from './event-text.ts';
+import { verdictLines } from './plan-text.ts';
+import type { DisplayStyle } from './renderer.ts';
+import { ShownWarnings } from './shown-warnings.ts';
 
 /** Collects the messages of brief progress. A verdict about several nodes appears once, with all their names. */
 export class BriefMessages {
@@ -17,11 +17,14 @@ export class BriefMessages {
   readonly #flags: string[] = [];
   readonly #paint: Paint;
 
-  constructor(
-    readonly board: Board,
-    readonly look: DisplayStyle,
-    readonly warnings = new ShownWarnings(),
-  ) {
+  readonly board: Board;
+  readonly look: DisplayStyle;
+  readonly warnings;
+
+  constructor(board: Board, look: DisplayStyle, warnings = new ShownWarnings()) {
+    this.board = board;
+    this.look = look;
+    this.warnings = warnings;
     this.#paint = painter(look.colour);
   }
 

@@ -1,16 +1,16 @@
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import { runTitle } from '../../cluster/stored-runs/run-kind.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import type { Paint } from '../../format/colours.js';
-import { counted, folded, paragraph, textWidth, wrapped } from '../../format/prose.js';
-import { clockTime, duration } from '../../format/time-text.js';
-import type { Package } from '../../machines/packages/package-manager.js';
-import type { RunEvent } from '../records/event.js';
-import type { Board } from './board.js';
-import { afterwardsText } from './membership-text.js';
-import { outageLines } from './outage-text.js';
-import type { DisplayStyle, RunCommands } from './renderer.js';
-import { changesText, packageChanges, packagesText, stateDescriptions } from './words.js';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import { runTitle } from '../../cluster/stored-runs/run-kind.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import type { Paint } from '../../format/colours.ts';
+import { counted, folded, paragraph, textWidth, wrapped } from '../../format/prose.ts';
+import { clockTime, duration } from '../../format/time-text.ts';
+import type { Package } from '../../machines/packages/package-manager.ts';
+import type { RunEvent } from '../records/event.ts';
+import type { Board } from './board.ts';
+import { afterwardsText } from './membership-text.ts';
+import { outageLines } from './outage-text.ts';
+import type { DisplayStyle, RunCommands } from './renderer.ts';
+import { changesText, packageChanges, packagesText, stateDescriptions } from './words.ts';
 
 /** Formats an event as log lines: `12:03:41 rabbit@mq2  drain: done in 4.2 s`. Output of other programs follows, indented. */
 export function eventLines(event: RunEvent, board: Board, look: DisplayStyle, paint: Paint): readonly string[] {

@@ -1,17 +1,17 @@
-import { runTitle } from '../../cluster/stored-runs/run-kind.js';
-import type { PartOf } from '../../cluster/stored-runs/run-options.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { duration, localTime } from '../../format/time-text.js';
-import { visibleLines } from '../../format/visible.js';
-import type { Package } from '../../machines/packages/package-manager.js';
-import type { RecordedRun } from '../records/journal.js';
-import type { ApplicationRecord } from '../records/outages.js';
-import { type RunSession, sessionsOf } from '../records/sittings.js';
-import { stepTitle, type Way } from '../records/way.js';
-import { durationText } from './event-text.js';
-import { recordLines } from './outage-text.js';
-import { type Json, plainJson } from './plain-json.js';
-import { changesText, packageChanges, packagesText } from './words.js';
+import { runTitle } from '../../cluster/stored-runs/run-kind.ts';
+import type { PartOf } from '../../cluster/stored-runs/run-options.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { duration, localTime } from '../../format/time-text.ts';
+import { visibleLines } from '../../format/visible.ts';
+import type { Package } from '../../machines/packages/package-manager.ts';
+import type { RecordedRun } from '../records/journal.ts';
+import type { ApplicationRecord } from '../records/outages.ts';
+import { type RunSession, sessionsOf } from '../records/sittings.ts';
+import { stepTitle, type Way } from '../records/way.ts';
+import { durationText } from './event-text.ts';
+import { recordLines } from './outage-text.ts';
+import { type Json, plainJson } from './plain-json.ts';
+import { changesText, packageChanges, packagesText } from './words.ts';
 
 /** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */
 export const historyColumns = [

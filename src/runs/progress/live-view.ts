@@ -1,12 +1,12 @@
-import type { Clock } from '../../async/clock.js';
-import { type Paint, painter } from '../../format/colours.js';
-import { folded } from '../../format/prose.js';
-import type { RunEvent } from '../records/event.js';
-import { Board } from './board.js';
-import { boardLines } from './board-lines.js';
-import { BriefMessages } from './brief-messages.js';
-import { endedTextBelowNodes, isPauseOfPart, safeLines } from './event-text.js';
-import type { DisplayStyle, Renderer, Screen } from './renderer.js';
+import type { Clock } from '../../async/clock.ts';
+import { type Paint, painter } from '../../format/colours.ts';
+import { folded } from '../../format/prose.ts';
+import type { RunEvent } from '../records/event.ts';
+import { Board } from './board.ts';
+import { boardLines } from './board-lines.ts';
+import { BriefMessages } from './brief-messages.ts';
+import { endedTextBelowNodes, isPauseOfPart, safeLines } from './event-text.ts';
+import type { DisplayStyle, Renderer, Screen } from './renderer.ts';
 
 /** Minimum time in ms between frames, and the maximum while a running timer is shown. */
 const minFrameMs = 100;
@@ -28,11 +28,14 @@ export class LiveView implements Renderer {
   #drawnAt = Number.NEGATIVE_INFINITY;
   #state: 'shown' | 'suspended' | 'closed' = 'shown';
 
-  constructor(
-    readonly screen: Screen,
-    readonly clock: Clock,
-    readonly look: DisplayStyle,
-  ) {
+  readonly screen: Screen;
+  readonly clock: Clock;
+  readonly look: DisplayStyle;
+
+  constructor(screen: Screen, clock: Clock, look: DisplayStyle) {
+    this.screen = screen;
+    this.clock = clock;
+    this.look = look;
     this.#paint = painter(look.colour);
     this.#above = new BriefMessages(this.#board, look, screen.warnings);
   }

@@ -1,14 +1,14 @@
-import type { Clock } from '../../async/clock.js';
-import { type Paint, painter } from '../../format/colours.js';
-import { counted } from '../../format/prose.js';
-import { clockTime, duration } from '../../format/time-text.js';
-import type { RunEvent } from '../records/event.js';
-import { Board } from './board.js';
-import { BriefMessages } from './brief-messages.js';
-import { endedText, endedTextBelowNodes, eventLines, isPauseOfPart, progressLines, safeLines } from './event-text.js';
-import type { DisplayStyle, Renderer, Screen } from './renderer.js';
-import { ShownWarnings } from './shown-warnings.js';
-import { stateDescriptions } from './words.js';
+import type { Clock } from '../../async/clock.ts';
+import { type Paint, painter } from '../../format/colours.ts';
+import { counted } from '../../format/prose.ts';
+import { clockTime, duration } from '../../format/time-text.ts';
+import type { RunEvent } from '../records/event.ts';
+import { Board } from './board.ts';
+import { BriefMessages } from './brief-messages.ts';
+import { endedText, endedTextBelowNodes, eventLines, isPauseOfPart, progressLines, safeLines } from './event-text.ts';
+import type { DisplayStyle, Renderer, Screen } from './renderer.ts';
+import { ShownWarnings } from './shown-warnings.ts';
+import { stateDescriptions } from './words.ts';
 
 /** Within this time, a step prints no reason for waiting twice, and only a few different ones. */
 const repeatAfterMs = 30_000;
@@ -29,11 +29,14 @@ export class LogView implements Renderer {
   #stopTimer: (() => void) | undefined;
   #isSuspended = false;
 
-  constructor(
-    readonly screen: Screen,
-    readonly clock: Clock,
-    readonly look: DisplayStyle,
-  ) {
+  readonly screen: Screen;
+  readonly clock: Clock;
+  readonly look: DisplayStyle;
+
+  constructor(screen: Screen, clock: Clock, look: DisplayStyle) {
+    this.screen = screen;
+    this.clock = clock;
+    this.look = look;
     this.#paint = painter(look.colour);
     this.#warnings = screen.warnings ?? new ShownWarnings();
     this.#messages = new BriefMessages(this.#board, look, this.#warnings);

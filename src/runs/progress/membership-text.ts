@@ -1,20 +1,20 @@
-import { joinNames } from '../../checks/finding.js';
+import { joinNames } from '../../checks/finding.ts';
 import {
   allReplicasCommand,
   growCommand,
   maxAdvisedCommands,
   replicaCommand,
-} from '../../checks/queue-health/replica-commands.js';
+} from '../../checks/queue-health/replica-commands.ts';
 import {
   type FaultTolerance,
   type MembershipSummary,
   type MissingReplicas,
   majorityOf,
-} from '../../checks/survey/queue-copies.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
-import { joinFirst } from '../../text/first-few.js';
-import type { NodePlan, Plan } from '../records/plan.js';
+} from '../../checks/survey/queue-copies.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
+import { joinFirst } from '../../text/first-few.ts';
+import type { NodePlan, Plan } from '../records/plan.ts';
 
 /** Describes the members and fault tolerance: `then` in a plan, `now` after the run. */
 export function afterwardsText(afterwards: FaultTolerance, when: 'then' | 'now'): string {

@@ -1,9 +1,9 @@
-import { queueName } from '../../checks/finding.js';
-import { clockTime, duration, localTime } from '../../format/time-text.js';
-import { shownName, visible } from '../../format/visible.js';
-import { lines } from '../../text/advice.js';
-import { andMore, joinFirst } from '../../text/first-few.js';
-import type { ApplicationRecord, Outage } from '../records/outages.js';
+import { queueName } from '../../checks/finding.ts';
+import { clockTime, duration, localTime } from '../../format/time-text.ts';
+import { shownName, visible } from '../../format/visible.ts';
+import { lines } from '../../text/advice.ts';
+import { andMore, joinFirst } from '../../text/first-few.ts';
+import type { ApplicationRecord, Outage } from '../records/outages.ts';
 
 /** One line for each flow and each refused client. A time has its date unless it is of the day of `now`, which is in ms. */
 export function outageLines(outages: readonly Outage[], now: number, limit = 15): readonly string[] {

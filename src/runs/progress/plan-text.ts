@@ -1,15 +1,15 @@
-import { asRecord } from '../../api/shapes.js';
-import { type Grouped, groupByMessage } from '../../checks/finding.js';
-import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import { runTitle } from '../../cluster/stored-runs/run-kind.js';
-import { overrides } from '../../cluster/stored-runs/run-options.js';
-import { counted, folded, paragraph } from '../../format/prose.js';
-import { redactArguments } from '../../ssh/redact.js';
-import { nothingToDo, type Plan } from '../records/plan.js';
-import { afterwardsText } from './membership-text.js';
-import { type Json, plainJson } from './plain-json.js';
-import type { RunTexts } from './run-texts.js';
-import { changesText } from './words.js';
+import { asRecord } from '../../api/shapes.ts';
+import { type Grouped, groupByMessage } from '../../checks/finding.ts';
+import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.ts';
+import { runTitle } from '../../cluster/stored-runs/run-kind.ts';
+import { overrides } from '../../cluster/stored-runs/run-options.ts';
+import { counted, folded, paragraph } from '../../format/prose.ts';
+import { redactArguments } from '../../ssh/redact.ts';
+import { nothingToDo, type Plan } from '../records/plan.ts';
+import { afterwardsText } from './membership-text.ts';
+import { type Json, plainJson } from './plain-json.ts';
+import type { RunTexts } from './run-texts.ts';
+import { changesText } from './words.ts';
 
 /**
  * Returns the plan as shown before confirmation: the nodes in order with their changes, the verdicts and later prompts.

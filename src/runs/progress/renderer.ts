@@ -1,8 +1,8 @@
-import type { Clock } from '../../async/clock.js';
-import type { RunEvent } from '../records/event.js';
-import { LiveView } from './live-view.js';
-import { LogView } from './log-view.js';
-import type { ShownWarnings } from './shown-warnings.js';
+import type { Clock } from '../../async/clock.ts';
+import type { RunEvent } from '../records/event.ts';
+import { LiveView } from './live-view.ts';
+import { LogView } from './log-view.ts';
+import type { ShownWarnings } from './shown-warnings.ts';
 
 /** Displays the progress of a run to a user or a program. */
 export interface Renderer {

@@ -1,6 +1,6 @@
-import { hasSubcommands } from '../../cluster/stored-runs/run-kind.js';
-import { type AdviceOptions, commandToType } from '../../text/advice.js';
-import type { RunCommands } from './renderer.js';
+import { hasSubcommands } from '../../cluster/stored-runs/run-kind.ts';
+import { type AdviceOptions, commandToType } from '../../text/advice.ts';
+import type { RunCommands } from './renderer.ts';
 
 /** How the user named the run. Where several runs can be open, the advice must name the same one. */
 export interface RunAddress {

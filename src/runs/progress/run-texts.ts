@@ -1,7 +1,7 @@
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { MembershipSummary } from '../../checks/survey/queue-copies.js';
-import { counted } from '../../format/prose.js';
-import type { NodePlan, Plan } from '../records/plan.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { MembershipSummary } from '../../checks/survey/queue-copies.ts';
+import { counted } from '../../format/prose.ts';
+import type { NodePlan, Plan } from '../records/plan.ts';
 
 /** What an operation says in its plan, its question and its last lines. */
 export interface RunTexts<P extends Plan = Plan> {

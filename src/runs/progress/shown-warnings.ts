@@ -1,8 +1,8 @@
 import { fstatSync } from 'node:fs';
-import { messageOf } from '../../checks/finding.js';
-import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
-import type { RunEvent } from '../records/event.js';
+import { messageOf } from '../../checks/finding.ts';
+import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.ts';
+import { hideSecrets } from '../../text/hide-secrets.ts';
+import type { RunEvent } from '../records/event.ts';
 
 /** Remembers the warnings that one command has printed. A blocker is never held back. */
 export class ShownWarnings {
@@ -11,8 +11,12 @@ export class ShownWarnings {
   readonly #withoutHop = new Map<string, string>();
   #confirmed: readonly StoredVerdict[] = [];
 
+  readonly plansAreApart;
+
   /** If plans go to another file than events, each of the two gets every warning once. */
-  constructor(readonly plansAreApart = false) {}
+  constructor(plansAreApart = false) {
+    this.plansAreApart = plansAreApart;
+  }
 
   /** Returns a plan's verdicts without the warnings that were shown before, and counts the rest as shown. */
   add(verdicts: readonly Verdict[]): readonly Verdict[] {

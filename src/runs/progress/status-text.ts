@@ -1,18 +1,18 @@
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
-import { type RunKind, runTitle } from '../../cluster/stored-runs/run-kind.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { folded } from '../../format/prose.js';
-import { duration, localTime } from '../../format/time-text.js';
-import type { BrokerProbe } from '../../machines/broker/broker-service.js';
-import { isWindows } from '../../system/platform.js';
-import { commandLine } from '../../text/advice.js';
-import { quoteWords } from '../../text/quote.js';
-import type { ApplicationRecord } from '../records/outages.js';
-import { recordLines } from './outage-text.js';
-import { type Json, plainJson } from './plain-json.js';
-import type { RunCommands } from './renderer.js';
-import type { RunTexts } from './run-texts.js';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.ts';
+import { type RunKind, runTitle } from '../../cluster/stored-runs/run-kind.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { folded } from '../../format/prose.ts';
+import { duration, localTime } from '../../format/time-text.ts';
+import type { BrokerProbe } from '../../machines/broker/broker-service.ts';
+import { isWindows } from '../../system/platform.ts';
+import { commandLine } from '../../text/advice.ts';
+import { quoteWords } from '../../text/quote.ts';
+import type { ApplicationRecord } from '../records/outages.ts';
+import { recordLines } from './outage-text.ts';
+import { type Json, plainJson } from './plain-json.ts';
+import type { RunCommands } from './renderer.ts';
+import type { RunTexts } from './run-texts.ts';
 
 /** The status of a run, from its journal, the cluster lock and the nodes. */
 export interface RunStatus {

@@ -1,7 +1,7 @@
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import { counted } from '../../format/prose.js';
-import { isErlangPackage } from '../../machines/packages/erlang-packages.js';
-import type { Package, PackageChange } from '../../machines/packages/package-manager.js';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import { counted } from '../../format/prose.ts';
+import { isErlangPackage } from '../../machines/packages/erlang-packages.ts';
+import type { Package, PackageChange } from '../../machines/packages/package-manager.ts';
 
 /** Describes each state for users who have not read the documentation. */
 export const stateDescriptions: Readonly<Record<StateName, string>> = {

@@ -1,13 +1,13 @@
-import { isApplicationRunning } from '../../checks/facts/views.js';
-import { optionNeedingMachine } from '../../checks/preflight/containers.js';
-import { hasBooted } from '../../cluster/booted.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { worksByEngine } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { asUnknown, ConfigError } from '../../errors.js';
-import { containerBroker, inspectContainer, isBrokerContainer } from '../../machines/broker/container-broker.js';
-import { composePackages } from '../../machines/packages/compose.js';
+import { isApplicationRunning } from '../../checks/facts/views.ts';
+import { optionNeedingMachine } from '../../checks/preflight/containers.ts';
+import { hasBooted } from '../../cluster/booted.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { worksByEngine } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { asUnknown, ConfigError } from '../../errors.ts';
+import { containerBroker, inspectContainer, isBrokerContainer } from '../../machines/broker/container-broker.ts';
+import { composePackages } from '../../machines/packages/compose.ts';
 
 /** Sets `byEngine` if the user has chosen no other way, and every broker is the main program of a container. */
 export async function chooseEngine(cluster: Cluster, options: RunOptions, only?: readonly Node[]): Promise<RunOptions> {

@@ -1,6 +1,6 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import { withOwnExport } from '../../cluster/export-fallback.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import { withOwnExport } from '../../cluster/export-fallback.ts';
 
 /** Returns the cluster of this node, even if it is the only member so far. Other named nodes are not included. */
 export async function clusterOfNode(cluster: Cluster, name: string, warn: (line: string) => void): Promise<Cluster> {

@@ -1,9 +1,9 @@
 // A node that is cut off still answers, but the cluster keeps neither its view nor its writes.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { type MemberView, readMemberView } from '../../cluster/member-states.js';
-import { asUnknown } from '../../errors.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { type MemberView, readMemberView } from '../../cluster/member-states.ts';
+import { asUnknown } from '../../errors.ts';
 
 /** Moves `cluster.api` to the side of the majority, if the answering node is apart from it. */
 export async function followMajority(cluster: Cluster): Promise<void> {

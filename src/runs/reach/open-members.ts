@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ManagementApi } from '../../api/management-api.js';
-import { type ClusterNode, listedVersion, listNodes } from '../../api/nodes.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { hostOf, isThisMachine, thisMachine } from '../../config/addresses.js';
-import { asUnknown, Defect, Unavailable } from '../../errors.js';
-import { type BrokerProbe, type BrokerService, nodeBroker } from '../../machines/broker/broker-service.js';
-import { archivePackages } from '../../machines/packages/archive.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { type ClusterNode, listedVersion, listNodes } from '../../api/nodes.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { hostOf, isThisMachine, thisMachine } from '../../config/addresses.ts';
+import { asUnknown, Defect, Unavailable } from '../../errors.ts';
+import { type BrokerProbe, type BrokerService, nodeBroker } from '../../machines/broker/broker-service.ts';
+import { archivePackages } from '../../machines/packages/archive.ts';
 import {
   type CommandTemplates,
   commandBroker,
@@ -15,12 +15,12 @@ import {
   fillTemplate,
   type RunningBroker,
   type TemplateTarget,
-} from '../../machines/packages/command.js';
-import type { PackageManager } from '../../machines/packages/package-manager.js';
-import { detectPackageManager, packageSystems } from '../../machines/packages/package-systems.js';
-import { directLauncher, machineLauncher } from '../../ssh/launcher.js';
-import { localHost } from '../../ssh/local.js';
-import { engineMember } from './by-engine.js';
+} from '../../machines/packages/command.ts';
+import type { PackageManager } from '../../machines/packages/package-manager.ts';
+import { detectPackageManager, packageSystems } from '../../machines/packages/package-systems.ts';
+import { directLauncher, machineLauncher } from '../../ssh/launcher.ts';
+import { localHost } from '../../ssh/local.ts';
+import { engineMember } from './by-engine.ts';
 
 /**
  * Returns all members with the interfaces to their machines. Only asks the cluster for the member names, and throws if

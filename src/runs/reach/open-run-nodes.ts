@@ -1,12 +1,12 @@
-import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { memberNames } from '../../cluster/discovery.js';
-import type { RunNodes } from '../../cluster/stored-runs/member.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { headOf, hostOf, isFullName, matchingNode } from '../../config/addresses.js';
-import { asUnknown, CheckFailed, UsageError } from '../../errors.js';
-import { openMembers, openOutsiders } from './open-members.js';
-import { mayBeUnreachable } from './unreachable.js';
+import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { memberNames } from '../../cluster/discovery.ts';
+import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { headOf, hostOf, isFullName, matchingNode } from '../../config/addresses.ts';
+import { asUnknown, CheckFailed, UsageError } from '../../errors.ts';
+import { openMembers, openOutsiders } from './open-members.ts';
+import { mayBeUnreachable } from './unreachable.ts';
 
 /** Opens the members of a running cluster. */
 export const openAllMembers = async (cluster: Cluster, options: RunOptions): Promise<RunNodes> => ({

@@ -1,12 +1,12 @@
-import { getGlobalParameter } from '../../api/parameters.js';
-import { readStoppedMachine } from '../../checks/survey/stopped-machine.js';
-import type { Cluster, Node } from '../../cluster/cluster.js';
-import { memberNames, sortedMembersViaTool } from '../../cluster/discovery.js';
-import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.js';
-import { asUnknownUnlessUnreadable } from '../../cluster/stored-runs/stored-version.js';
-import { isFullName } from '../../config/addresses.js';
-import { asUnknown } from '../../errors.js';
-import { isUnreachable } from './unreachable.js';
+import { getGlobalParameter } from '../../api/parameters.ts';
+import { readStoppedMachine } from '../../checks/survey/stopped-machine.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { memberNames, sortedMembersViaTool } from '../../cluster/discovery.ts';
+import { type LockRecord, lockParameter, lockRecordOf } from '../../cluster/stored-runs/lock-record.ts';
+import { asUnknownUnlessUnreadable } from '../../cluster/stored-runs/stored-version.ts';
+import { isFullName } from '../../config/addresses.ts';
+import { asUnknown } from '../../errors.ts';
+import { isUnreachable } from './unreachable.ts';
 
 /** An unfinished run in this machine's journal. */
 export interface OpenRun {

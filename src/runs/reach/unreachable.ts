@@ -1,4 +1,4 @@
-import { UnreadableRecord } from '../../cluster/stored-runs/stored-version.js';
+import { UnreadableRecord } from '../../cluster/stored-runs/stored-version.ts';
 import {
   CheckFailed,
   CliError,
@@ -8,7 +8,7 @@ import {
   TimedOut,
   Unavailable,
   UsageError,
-} from '../../errors.js';
+} from '../../errors.ts';
 
 /**
  * Whether an error may mean that the cluster is down. A refused login does not: a node answered, and the lock's holder

@@ -1,12 +1,12 @@
-import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { StateName } from '../../cluster/stored-runs/state-name.js';
-import type { Acceptance, CliError } from '../../errors.js';
-import type { Package, PackageChange } from '../../machines/packages/package-manager.js';
-import type { Outage } from './outages.js';
+import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.ts';
+import type { FaultTolerance } from '../../checks/survey/queue-copies.ts';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import type { Acceptance, CliError } from '../../errors.ts';
+import type { Package, PackageChange } from '../../machines/packages/package-manager.ts';
+import type { Outage } from './outages.ts';
 
 export type RunOutcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
 

@@ -12,18 +12,18 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import type { Cluster } from '../../cluster/cluster.js';
-import { type LockRecord, planFields } from '../../cluster/stored-runs/lock-record.js';
-import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { membershipStates, type NodeState, nodeStates } from '../../cluster/stored-runs/state-name.js';
-import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.js';
-import { CheckFailed, DataError, FileError } from '../../errors.js';
-import { homeDirectory } from '../../system/account.js';
-import { fileError } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import type { RunEvent } from './event.js';
-import type { NodePlan, Plan } from './plan.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { type LockRecord, planFields } from '../../cluster/stored-runs/lock-record.ts';
+import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { membershipStates, type NodeState, nodeStates } from '../../cluster/stored-runs/state-name.ts';
+import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import { CheckFailed, DataError, FileError } from '../../errors.ts';
+import { homeDirectory } from '../../system/account.ts';
+import { fileError } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import type { RunEvent } from './event.ts';
+import type { NodePlan, Plan } from './plan.ts';
 
 /** A run as recorded on this machine. */
 export interface RecordedRun {

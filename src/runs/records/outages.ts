@@ -1,7 +1,7 @@
 // What applications went through during a run.
 
-import { lastTime, type Refusal } from '../../checks/applications/refusal.js';
-import { type FlowClient, keyOf, silentSince, type WatchedFlow } from '../../checks/applications/steady-flows.js';
+import { lastTime, type Refusal } from '../../checks/applications/refusal.ts';
+import { type FlowClient, keyOf, silentSince, type WatchedFlow } from '../../checks/applications/steady-flows.ts';
 
 /** What applications went through, over all parts and sittings of a run. */
 export interface ApplicationRecord {

@@ -1,17 +1,17 @@
-import type { Baseline } from '../../checks/survey/baseline.js';
-import type { PluginsAndListeners } from '../../checks/survey/node-plugins.js';
-import type { FaultTolerance } from '../../checks/survey/queue-copies.js';
-import type { MovedData, NodeProgress } from '../../checks/survey/survey.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
+import type { Baseline } from '../../checks/survey/baseline.ts';
+import type { PluginsAndListeners } from '../../checks/survey/node-plugins.ts';
+import type { FaultTolerance } from '../../checks/survey/queue-copies.ts';
+import type { MovedData, NodeProgress } from '../../checks/survey/survey.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
 import {
   hasTarget,
   type InstalledPackages,
   type Package,
   type PackageChange,
-} from '../../machines/packages/package-manager.js';
-import type { FullPolicy } from '../../queues/quorum/policies.js';
-import type { Way } from './way.js';
+} from '../../machines/packages/package-manager.ts';
+import type { FullPolicy } from '../../queues/quorum/policies.ts';
+import type { Way } from './way.ts';
 
 /** The plan for one node. */
 export interface NodePlan {

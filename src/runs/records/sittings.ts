@@ -1,7 +1,7 @@
 // The time of a run, over all the processes that have worked on it.
 
-import type { RunEvent, TotalTime } from './event.js';
-import type { RecordedRun } from './journal.js';
+import type { RunEvent, TotalTime } from './event.ts';
+import type { RecordedRun } from './journal.ts';
 
 /** One continuous part of a run, from a start or resume until it stopped. */
 export interface RunSession {

@@ -1,6 +1,6 @@
-import type { PolicyKind } from '../../api/policies.js';
-import type { ConversionChoices, Override } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
+import type { PolicyKind } from '../../api/policies.ts';
+import type { ConversionChoices, Override } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
 
 /** The confirmed work of an upgrade in several hops. It holds no progress: the cluster shows that. */
 export interface Way {

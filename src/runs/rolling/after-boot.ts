@@ -1,7 +1,7 @@
-import { type NodePlugins, readNodePlugins } from '../../checks/survey/node-plugins.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { comparisonIn, replicaQuestion } from './replica-lag.js';
+import { type NodePlugins, readNodePlugins } from '../../checks/survey/node-plugins.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { comparisonIn, replicaQuestion } from './replica-lag.ts';
 
 /** When each node last showed that all its replicas had caught up. */
 const caughtUpAt = new WeakMap<Member, number>();

@@ -1,13 +1,13 @@
-import { queueName } from '../../checks/finding.js';
-import { CheckFailed, NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { commandToType } from '../../text/advice.js';
-import { isAccepted } from '../engine/consent.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.js';
-import { isMachineFailure } from '../reach/unreachable.js';
-import { compareReplicas, type LaggingReplica } from './replica-lag.js';
+import { queueName } from '../../checks/finding.ts';
+import { CheckFailed, NotPermitted } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { commandToType } from '../../text/advice.ts';
+import { isAccepted } from '../engine/consent.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { isRetryableAfterStart, type Remaining } from '../engine/wait-until.ts';
+import { isMachineFailure } from '../reach/unreachable.ts';
+import { compareReplicas, type LaggingReplica } from './replica-lag.ts';
 
 /**
  * Waits until the node's replicas have the positions that their leaders had at the first poll. The targets stay fixed,
@@ -31,10 +31,13 @@ export class LagWait {
   #blindPolls = 0;
   #isOverridden = false;
 
-  constructor(
-    readonly context: NodeContext,
-    readonly tracker: LagTracker,
-  ) {}
+  readonly context: NodeContext;
+  readonly tracker: LagTracker;
+
+  constructor(context: NodeContext, tracker: LagTracker) {
+    this.context = context;
+    this.tracker = tracker;
+  }
 
   /** Returns undefined once nothing is left to wait for. Throws CheckFailed while the lag is unknown. */
   async poll(progressed: () => void, expected = 0): Promise<Remaining | undefined> {
@@ -80,10 +83,13 @@ export class LagTracker {
   isSynchronised = false;
   #pending: readonly LaggingReplica[] | undefined;
 
-  constructor(
-    readonly node: ToolNode,
-    readonly follows: (replica: LaggingReplica) => boolean = () => true,
-  ) {}
+  readonly node: ToolNode;
+  readonly follows: (replica: LaggingReplica) => boolean;
+
+  constructor(node: ToolNode, follows: (replica: LaggingReplica) => boolean = () => true) {
+    this.node = node;
+    this.follows = follows;
+  }
 
   get isBehind(): boolean {
     return Boolean(this.#pending?.length);

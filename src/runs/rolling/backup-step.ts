@@ -1,17 +1,17 @@
 import { open, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { CheckFailed, DataError } from '../../errors.js';
-import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import { script } from '../../ssh/script.js';
-import { writingFile } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.js';
-import { byteProgress, runCopy } from '../backup-files/run-copy.js';
-import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.js';
-import { hasReachedPhase } from '../engine/node-facts.js';
-import type { NodeContext, Step } from '../engine/node-turn.js';
-import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../steps/data-copy.js';
-import { checkBrokerDown } from './stop-and-start.js';
+import { CheckFailed, DataError } from '../../errors.ts';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import { script } from '../../ssh/script.ts';
+import { writingFile } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { belongsToNode, holdsCookie } from '../backup-files/node-data-scripts.ts';
+import { byteProgress, runCopy } from '../backup-files/run-copy.ts';
+import { readData, rethrowAsDamagedCopy } from '../backup-files/verify.ts';
+import { hasReachedPhase } from '../engine/node-facts.ts';
+import type { NodeContext, Step } from '../engine/node-turn.ts';
+import { createDataCopy, dropDataCopy, hasDataCopy, prepareDataCopy, wantsDataCopy } from '../steps/data-copy.ts';
+import { checkBrokerDown } from './stop-and-start.ts';
 
 /**
  * Backs up a stopped node: copies its data on its own machine if a new series may convert it and, on request, downloads

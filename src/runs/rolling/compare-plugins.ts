@@ -1,12 +1,12 @@
-import { ownerOfListener, type PluginsAndListeners } from '../../checks/survey/node-plugins.js';
-import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
-import { rabbitVersion } from '../../machines/packages/package-manager.js';
-import { commandToType } from '../../text/advice.js';
-import { pluginChangesBetween } from '../../versions/config-rules.js';
-import { isAccepted } from '../engine/consent.js';
-import type { NodeContext, Step } from '../engine/node-turn.js';
-import type { NodePlan } from '../records/plan.js';
-import { askAfterBoot } from './after-boot.js';
+import { ownerOfListener, type PluginsAndListeners } from '../../checks/survey/node-plugins.ts';
+import { asUnknown, CheckFailed, TimedOut } from '../../errors.ts';
+import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { commandToType } from '../../text/advice.ts';
+import { pluginChangesBetween } from '../../versions/config-rules.ts';
+import { isAccepted } from '../engine/consent.ts';
+import type { NodeContext, Step } from '../engine/node-turn.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { askAfterBoot } from './after-boot.ts';
 
 /** Pauses if the node lacks a plugin or a listener that it had in the plan. The state appears only if they differ or are unknown. */
 export const comparePlugins: Step = {

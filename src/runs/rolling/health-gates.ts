@@ -1,32 +1,32 @@
-import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/facts/views.js';
-import { raisedAlarms } from '../../checks/nodes/resources.js';
-import { mirrorCritical } from '../../checks/queue-health/mirrors.js';
-import { listLeaderlessQueues } from '../../checks/queue-health/queues.js';
+import { explainNoAnswer, viewFrom, viewWithPartitions } from '../../checks/facts/views.ts';
+import { raisedAlarms } from '../../checks/nodes/resources.ts';
+import { mirrorCritical } from '../../checks/queue-health/mirrors.ts';
+import { listLeaderlessQueues } from '../../checks/queue-health/queues.ts';
 import {
   type CriticalQueue,
   findUnderReplicated,
   initialSyncPending,
   quorumCritical,
-} from '../../checks/queue-health/quorum.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { asUnknown, CheckFailed, TimedOut } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { isSameInstance } from '../../machines/broker/broker-service.js';
-import { erlangRuntime } from '../../machines/packages/erlang-packages.js';
-import { comparePackageVersions, rabbitVersion } from '../../machines/packages/package-manager.js';
-import { commandToType } from '../../text/advice.js';
-import { joinFirst } from '../../text/first-few.js';
-import { compareVersions } from '../../versions/capabilities.js';
-import type { Engine } from '../engine/engine.js';
-import { hasReachedPhase } from '../engine/node-facts.js';
-import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import { isRetryableAfterStart, type PollAnswer, type Remaining } from '../engine/wait-until.js';
-import { revive } from '../steps/drain.js';
-import { mirrorSynchroniser } from '../steps/replicas.js';
-import { reconnectConsumers } from '../steps/watch-consumers.js';
-import { hasJustCaughtUp, isFullStop, needsReplicas } from './after-boot.js';
-import { awaitPositions } from './await-positions.js';
-import { withEmptyNodeCheck } from './stop-and-start.js';
+} from '../../checks/queue-health/quorum.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { asUnknown, CheckFailed, TimedOut } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { isSameInstance } from '../../machines/broker/broker-service.ts';
+import { erlangRuntime } from '../../machines/packages/erlang-packages.ts';
+import { comparePackageVersions, rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { commandToType } from '../../text/advice.ts';
+import { joinFirst } from '../../text/first-few.ts';
+import { compareVersions } from '../../versions/capabilities.ts';
+import type { Engine } from '../engine/engine.ts';
+import { hasReachedPhase } from '../engine/node-facts.ts';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.ts';
+import { isRetryableAfterStart, type PollAnswer, type Remaining } from '../engine/wait-until.ts';
+import { revive } from '../steps/drain.ts';
+import { mirrorSynchroniser } from '../steps/replicas.ts';
+import { reconnectConsumers } from '../steps/watch-consumers.ts';
+import { hasJustCaughtUp, isFullStop, needsReplicas } from './after-boot.ts';
+import { awaitPositions } from './await-positions.ts';
+import { withEmptyNodeCheck } from './stop-and-start.ts';
 
 /** Checks before a node is changed: this run holds the lock, all other members are healthy, and there is no alarm. */
 export const gate: Step = {

@@ -1,12 +1,12 @@
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { viewFrom } from '../../checks/facts/views.js';
-import { isReplaced, type NodeProgress } from '../../checks/survey/survey.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { Hook } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed, CliError } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.js';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { viewFrom } from '../../checks/facts/views.ts';
+import { isReplaced, type NodeProgress } from '../../checks/survey/survey.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { Hook } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed, CliError } from '../../errors.ts';
+import type { Engine } from '../engine/engine.ts';
+import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.ts';
 import {
   type NodeContext,
   nodeConditions,
@@ -15,21 +15,21 @@ import {
   type Turn,
   type TurnFailure,
   turnRunner,
-} from '../engine/node-turn.js';
-import type { NodeStatusInput, Procedure } from '../engine/procedure.js';
-import type { NodeStatus } from '../progress/status-text.js';
-import type { NodePlan } from '../records/plan.js';
-import { runFinalSteps } from '../steps/after-nodes.js';
-import { saveInitialDefinitions } from '../steps/before-nodes.js';
-import { drain, revive, verifyDrain } from '../steps/drain.js';
-import { awaitMirrors, awaitQuorum } from '../steps/replicas.js';
-import { runHook } from '../steps/run-hook.js';
-import { moveLeaders } from '../steps/stream-leaders.js';
-import { backup } from './backup-step.js';
-import { comparePlugins } from './compare-plugins.js';
-import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.js';
-import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.js';
-import { awaitBoot, proveDown, StoppedAfterStart, start, stop } from './stop-and-start.js';
+} from '../engine/node-turn.ts';
+import type { NodeStatusInput, Procedure } from '../engine/procedure.ts';
+import type { NodeStatus } from '../progress/status-text.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { runFinalSteps } from '../steps/after-nodes.ts';
+import { saveInitialDefinitions } from '../steps/before-nodes.ts';
+import { drain, revive, verifyDrain } from '../steps/drain.ts';
+import { awaitMirrors, awaitQuorum } from '../steps/replicas.ts';
+import { runHook } from '../steps/run-hook.ts';
+import { moveLeaders } from '../steps/stream-leaders.ts';
+import { backup } from './backup-step.ts';
+import { comparePlugins } from './compare-plugins.ts';
+import { awaitCatchup, awaitRejoin, gate, soak } from './health-gates.ts';
+import { planRollingRollback, rollbackCommands, rollingStateAfterAbort } from './rollback.ts';
+import { awaitBoot, proveDown, StoppedAfterStart, start, stop } from './stop-and-start.ts';
 
 /** Detects a node's progress. */
 type Inspect = (context: NodeContext) => Promise<NodeFacts>;

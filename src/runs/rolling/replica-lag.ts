@@ -1,6 +1,6 @@
-import { CheckFailed } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import { script } from '../../ssh/script.js';
+import { CheckFailed } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import { script } from '../../ssh/script.ts';
 
 /** A replica that is not known to have its leader's position. Positions count log entries. */
 export interface LaggingReplica {

@@ -1,15 +1,15 @@
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.js';
-import { TimedOut } from '../../errors.js';
-import { type Engine, Paused } from '../engine/engine.js';
-import { jobName, runJob, stopFailedBroker } from '../engine/job.js';
-import { inspectNode, type NodeFacts } from '../engine/node-facts.js';
-import { type NodeContext, nodeContext } from '../engine/node-turn.js';
-import type { NodeAfterAbort, Rollback } from '../engine/procedure.js';
-import { getsPackages, type NodePlan, startsNewVersion } from '../records/plan.js';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { defaultTimeouts, type NodeState } from '../../cluster/stored-runs/state-name.ts';
+import { TimedOut } from '../../errors.ts';
+import { type Engine, Paused } from '../engine/engine.ts';
+import { jobName, runJob, stopFailedBroker } from '../engine/job.ts';
+import { inspectNode, type NodeFacts } from '../engine/node-facts.ts';
+import { type NodeContext, nodeContext } from '../engine/node-turn.ts';
+import type { NodeAfterAbort, Rollback } from '../engine/procedure.ts';
+import { getsPackages, type NodePlan, startsNewVersion } from '../records/plan.ts';
 import {
   changesSeries,
   hasDataCopy,
@@ -17,10 +17,10 @@ import {
   isDataUnchangedSince,
   restoreData,
   restoreDataLines,
-} from '../steps/data-copy.js';
-import { revive } from '../steps/drain.js';
-import { awaitRejoin } from './health-gates.js';
-import { awaitBoot, checkBrokerDown, start, unmaskPackageUnit } from './stop-and-start.js';
+} from '../steps/data-copy.ts';
+import { revive } from '../steps/drain.ts';
+import { awaitRejoin } from './health-gates.ts';
+import { awaitBoot, checkBrokerDown, start, unmaskPackageUnit } from './stop-and-start.ts';
 
 /** Plans the rollback that returns a half-done node to service as it was. */
 export async function planRollingRollback(engine: Engine, node: NodePlan): Promise<Rollback> {

@@ -1,8 +1,8 @@
-import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { clusterLock } from '../lock/lock-kind.js';
-import { openAllMembers } from '../reach/open-run-nodes.js';
-import { rollingTurn } from './procedure.js';
+import { allowing, nodeOverrides, stopOverrides } from '../../cluster/stored-runs/run-options.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { clusterLock } from '../lock/lock-kind.ts';
+import { openAllMembers } from '../reach/open-run-nodes.ts';
+import { rollingTurn } from './procedure.ts';
 
 /** What the operations that restart nodes one by one have in common. */
 export const rollingSpec = {

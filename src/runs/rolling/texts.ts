@@ -1,5 +1,5 @@
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { counted } from '../../format/prose.js';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { counted } from '../../format/prose.ts';
 import {
   leadersText,
   nodesToDo,
@@ -7,7 +7,7 @@ import {
   type RunTexts,
   runningVersionText,
   withUnaffected,
-} from '../progress/run-texts.js';
+} from '../progress/run-texts.ts';
 
 /** The texts of a run that restarts nodes one by one. */
 export const rollingTexts: RunTexts = {

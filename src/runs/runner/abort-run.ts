@@ -1,21 +1,21 @@
-import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
-import { commandOf } from '../../cluster/stored-runs/run-kind.js';
-import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable, UsageError } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { allowsUnreachedNode, type Engine, hintWithCommand, type RunConsole } from '../engine/engine.js';
-import { openEngine } from '../engine/open-engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.js';
-import { isPlanMissing } from '../lock/run-lock.js';
-import { isMachineFailure } from '../reach/unreachable.js';
-import { exitCodeOf } from '../records/event.js';
-import type { NodePlan, Plan } from '../records/plan.js';
-import { release } from '../steps/after-nodes.js';
-import { applicationReport } from '../steps/application-report.js';
-import { nothingChanged } from './changed-options.js';
-import { asLockHolder } from './guard-writes.js';
-import { lockMachine } from './lock-machine.js';
-import { confirmPrograms, findResumableRun, notePrograms, requirePrograms } from './resumable-run.js';
+import { drainedNodes, viewFrom } from '../../checks/facts/views.ts';
+import { commandOf } from '../../cluster/stored-runs/run-kind.ts';
+import { CheckFailed, CliError, Interrupted, TimedOut, Unavailable, UsageError } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { allowsUnreachedNode, type Engine, hintWithCommand, type RunConsole } from '../engine/engine.ts';
+import { openEngine } from '../engine/open-engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { type Abort, hasTurns, type NodeAfterAbort, type Procedure, type Rollback } from '../engine/procedure.ts';
+import { isPlanMissing } from '../lock/run-lock.ts';
+import { isMachineFailure } from '../reach/unreachable.ts';
+import { exitCodeOf } from '../records/event.ts';
+import type { NodePlan, Plan } from '../records/plan.ts';
+import { release } from '../steps/after-nodes.ts';
+import { applicationReport } from '../steps/application-report.ts';
+import { nothingChanged } from './changed-options.ts';
+import { asLockHolder } from './guard-writes.ts';
+import { lockMachine } from './lock-machine.ts';
+import { confirmPrograms, findResumableRun, notePrograms, requirePrograms } from './resumable-run.ts';
 
 /**
  * Aborts a run: returns half-done nodes to service as they were, leaves finished nodes alone and releases the lock.

@@ -1,15 +1,15 @@
-import { withoutQueues } from '../../checks/survey/baseline.js';
-import type { Override, RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { lines } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
-import type { Consent } from '../engine/consent.js';
-import type { Engine } from '../engine/engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { definedFields, type OperationFlags, overridesOf, switchHookOf } from '../options/operation-flags.js';
-import type { RunEvent } from '../records/event.js';
-import { changeRecordedPlan } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { type Programs, programOptions, withPrograms } from '../records/withheld-programs.js';
+import { withoutQueues } from '../../checks/survey/baseline.ts';
+import type { Override, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { lines } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import type { Consent } from '../engine/consent.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { definedFields, type OperationFlags, overridesOf, switchHookOf } from '../options/operation-flags.ts';
+import type { RunEvent } from '../records/event.ts';
+import { changeRecordedPlan } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { type Programs, programOptions, withPrograms } from '../records/withheld-programs.ts';
 
 /** The run options that `resume` and `abort` may change. */
 export interface ChangedOptions extends Pick<RunOptions, 'timeouts' | 'overrides' | 'hookSwitch'> {

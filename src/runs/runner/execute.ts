@@ -1,14 +1,14 @@
-import type { NodeProgress } from '../../checks/survey/survey.js';
-import { memberNamed } from '../../cluster/stored-runs/member.js';
-import { CliError, FileError, Interrupted, Locked } from '../../errors.js';
-import { type Engine, hintWithCommand, Paused, runClusterState } from '../engine/engine.js';
-import { hasTurns, type TakeTurn } from '../engine/procedure.js';
-import type { RunResult } from '../records/event.js';
-import type { NodePlan } from '../records/plan.js';
-import { applicationReport } from '../steps/application-report.js';
-import { noteApplications, watchApplications } from '../steps/watch-applications.js';
-import { watchConsumers } from '../steps/watch-consumers.js';
-import { asLockHolder } from './guard-writes.js';
+import type { NodeProgress } from '../../checks/survey/survey.ts';
+import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import { CliError, FileError, Interrupted, Locked } from '../../errors.ts';
+import { type Engine, hintWithCommand, Paused, runClusterState } from '../engine/engine.ts';
+import { hasTurns, type TakeTurn } from '../engine/procedure.ts';
+import type { RunResult } from '../records/event.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { applicationReport } from '../steps/application-report.ts';
+import { noteApplications, watchApplications } from '../steps/watch-applications.ts';
+import { watchConsumers } from '../steps/watch-consumers.ts';
+import { asLockHolder } from './guard-writes.ts';
 
 /** Throws FileError if the journal cannot be written. */
 export function announceStart({ plan, emit }: Engine, resumed: boolean): void {

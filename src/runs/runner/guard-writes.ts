@@ -1,6 +1,6 @@
-import { runParameters } from '../../cluster/stored-runs/lock-record.js';
-import { DataError } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
+import { runParameters } from '../../cluster/stored-runs/lock-record.ts';
+import { DataError } from '../../errors.ts';
+import type { Engine } from '../engine/engine.ts';
 
 /** A check of the lock is good for this many ms. Another machine takes a run over only after 25 s without a heartbeat. */
 const validMs = 5000;

@@ -1,6 +1,6 @@
-import type { RunConsole } from '../engine/engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { MachineLock } from '../lock/machine-lock.js';
+import type { RunConsole } from '../engine/engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { MachineLock } from '../lock/machine-lock.ts';
 
 /** Locks the cluster against this user's other processes. Throws Locked, and errors from listing the members. */
 export async function lockMachine({ cluster, stateDirectory }: RunConsole, spec: OperationSpec): Promise<MachineLock> {

@@ -1,33 +1,33 @@
 // Starts, resumes and aborts the runs that are parts of another run. That run has the machine's lock and the user's
 // confirmation.
 
-import { messageOf } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { LockRecord } from '../../cluster/stored-runs/lock-record.js';
-import type { RunKind } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { ClusterState } from '../../cluster/stored-runs/state-name.js';
-import { Defect } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { lines } from '../../text/advice.js';
-import { consentTo, liftAccepted } from '../engine/consent.js';
-import { type Engine, Paused, type RunConsole } from '../engine/engine.js';
-import { openEngine } from '../engine/open-engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import type { Abort, PlanResult } from '../engine/procedure.js';
-import { isPlanMissing } from '../lock/run-lock.js';
-import { checkEndedLinks } from '../planning/ended-links.js';
-import { blockersIn, planText } from '../progress/plan-text.js';
-import { type RunResult, verdictEvent } from '../records/event.js';
-import { newRunId, recordedRuns } from '../records/journal.js';
-import { nothingToDo, type Plan } from '../records/plan.js';
-import { programsOf } from '../records/withheld-programs.js';
-import { planAbort, rollBackAndRelease } from './abort-run.js';
-import type { ChangedOptions } from './changed-options.js';
-import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.js';
-import { continueRun } from './resume-run.js';
-import { runPlan } from './start-run.js';
+import { messageOf } from '../../checks/finding.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { LockRecord } from '../../cluster/stored-runs/lock-record.ts';
+import type { RunKind } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
+import { Defect } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { lines } from '../../text/advice.ts';
+import { consentTo, liftAccepted } from '../engine/consent.ts';
+import { type Engine, Paused, type RunConsole } from '../engine/engine.ts';
+import { openEngine } from '../engine/open-engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import type { Abort, PlanResult } from '../engine/procedure.ts';
+import { isPlanMissing } from '../lock/run-lock.ts';
+import { checkEndedLinks } from '../planning/ended-links.ts';
+import { blockersIn, planText } from '../progress/plan-text.ts';
+import { type RunResult, verdictEvent } from '../records/event.ts';
+import { newRunId, recordedRuns } from '../records/journal.ts';
+import { nothingToDo, type Plan } from '../records/plan.ts';
+import { programsOf } from '../records/withheld-programs.ts';
+import { planAbort, rollBackAndRelease } from './abort-run.ts';
+import type { ChangedOptions } from './changed-options.ts';
+import { confirmPrograms, findResumableRun, notePrograms, type ResumableRun } from './resumable-run.ts';
+import { continueRun } from './resume-run.ts';
+import { runPlan } from './start-run.ts';
 
 export interface NewPart {
   readonly cluster: Cluster;

@@ -1,20 +1,20 @@
-import { asRecord } from '../../api/shapes.js';
+import { asRecord } from '../../api/shapes.ts';
 import {
   commandOfRun,
   heartbeatIntervalMs,
   isDeadHere,
   type LockRecord,
-} from '../../cluster/stored-runs/lock-record.js';
-import { commandOf } from '../../cluster/stored-runs/run-kind.js';
-import { CheckFailed, Interrupted, Locked, UsageError } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { commandHere, commandInSh, commandToType, lines } from '../../text/advice.js';
-import { hideSecrets } from '../../text/hide-secrets.js';
-import { type Consent, lastOffer } from '../engine/consent.js';
-import type { Engine, RunConsole } from '../engine/engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { isPlanMissing, lockedBy } from '../lock/run-lock.js';
-import { runCommands } from '../progress/run-commands.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import { commandOf } from '../../cluster/stored-runs/run-kind.ts';
+import { CheckFailed, Interrupted, Locked, UsageError } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { commandHere, commandInSh, commandToType, lines } from '../../text/advice.ts';
+import { hideSecrets } from '../../text/hide-secrets.ts';
+import { type Consent, lastOffer } from '../engine/consent.ts';
+import type { Engine, RunConsole } from '../engine/engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { isPlanMissing, lockedBy } from '../lock/run-lock.ts';
+import { runCommands } from '../progress/run-commands.ts';
 import {
   newRunId,
   type RecordedRun,
@@ -22,13 +22,13 @@ import {
   throwNoRun,
   unfinishedRun,
   withProgress,
-} from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { digestOf, programOptions, programsOf } from '../records/withheld-programs.js';
-import { refuseNewerNotes } from '../steps/application-notes.js';
-import { type ChangedOptions, nothingChanged, withChangedOptions } from './changed-options.js';
-import { claimWithLock, claimWithoutLock } from './status.js';
-import { withLocalPaths } from './this-system.js';
+} from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { digestOf, programOptions, programsOf } from '../records/withheld-programs.ts';
+import { refuseNewerNotes } from '../steps/application-notes.ts';
+import { type ChangedOptions, nothingChanged, withChangedOptions } from './changed-options.ts';
+import { claimWithLock, claimWithoutLock } from './status.ts';
+import { withLocalPaths } from './this-system.ts';
 
 export interface ResumableRun {
   readonly spec: OperationSpec;

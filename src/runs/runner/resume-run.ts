@@ -1,27 +1,27 @@
-import { messageOf } from '../../checks/finding.js';
-import { commandOfRun } from '../../cluster/stored-runs/lock-record.js';
-import { commandOf } from '../../cluster/stored-runs/run-kind.js';
-import { CheckFailed } from '../../errors.js';
-import { commandToType, lines } from '../../text/advice.js';
-import type { RunConsole } from '../engine/engine.js';
-import { openEngine } from '../engine/open-engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { isPlanMissing } from '../lock/run-lock.js';
-import { runCommands } from '../progress/run-commands.js';
-import { exitCodeOf, type RunResult } from '../records/event.js';
-import { recordedRuns } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.js';
-import { announceStart, execute, giveLockBack } from './execute.js';
-import { lockMachine } from './lock-machine.js';
+import { messageOf } from '../../checks/finding.ts';
+import { commandOfRun } from '../../cluster/stored-runs/lock-record.ts';
+import { commandOf } from '../../cluster/stored-runs/run-kind.ts';
+import { CheckFailed } from '../../errors.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import type { RunConsole } from '../engine/engine.ts';
+import { openEngine } from '../engine/open-engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { isPlanMissing } from '../lock/run-lock.ts';
+import { runCommands } from '../progress/run-commands.ts';
+import { exitCodeOf, type RunResult } from '../records/event.ts';
+import { recordedRuns } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { type ChangedOptions, journalChangedOptions, nothingChanged } from './changed-options.ts';
+import { announceStart, execute, giveLockBack } from './execute.ts';
+import { lockMachine } from './lock-machine.ts';
 import {
   confirmPrograms,
   findResumableRun,
   notePrograms,
   type ResumableRun,
   requirePrograms,
-} from './resumable-run.js';
-import { folderVerdicts, programVerdicts } from './this-system.js';
+} from './resumable-run.ts';
+import { folderVerdicts, programVerdicts } from './this-system.ts';
 
 /**
  * Resumes a paused, interrupted or killed run from the cluster's actual state. With `takeOver`, also resumes another

@@ -1,24 +1,24 @@
-import { drainedNodes, viewFrom } from '../../checks/facts/views.js';
+import { drainedNodes, viewFrom } from '../../checks/facts/views.ts';
 import {
   heartbeatIntervalMs,
   isDead,
   isDeadHere,
   type LockRecord,
   thisOwner,
-} from '../../cluster/stored-runs/lock-record.js';
-import { type Member, memberNamed } from '../../cluster/stored-runs/member.js';
-import { commandOf } from '../../cluster/stored-runs/run-kind.js';
-import { CliError } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import type { RunConsole } from '../engine/engine.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import { hasTurns } from '../engine/procedure.js';
-import { readClusterLock } from '../lock/read-lock.js';
-import { isPlanMissing, lockedBy } from '../lock/run-lock.js';
-import { type Claim, type NodeStatus, type RunStatus, statusJson, statusText } from '../progress/status-text.js';
-import { type RecordedRun, recordedRuns, unfinishedRun } from '../records/journal.js';
-import type { Plan } from '../records/plan.js';
-import { recordedApplications } from '../steps/application-report.js';
+} from '../../cluster/stored-runs/lock-record.ts';
+import { type Member, memberNamed } from '../../cluster/stored-runs/member.ts';
+import { commandOf } from '../../cluster/stored-runs/run-kind.ts';
+import { CliError } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import type { RunConsole } from '../engine/engine.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import { hasTurns } from '../engine/procedure.ts';
+import { readClusterLock } from '../lock/read-lock.ts';
+import { isPlanMissing, lockedBy } from '../lock/run-lock.ts';
+import { type Claim, type NodeStatus, type RunStatus, statusJson, statusText } from '../progress/status-text.ts';
+import { type RecordedRun, recordedRuns, unfinishedRun } from '../records/journal.ts';
+import type { Plan } from '../records/plan.ts';
+import { recordedApplications } from '../steps/application-report.ts';
 
 /**
  * Prints the status of this cluster's run, regardless of its owner, from the journal, the lock and the nodes. Changes

@@ -1,10 +1,10 @@
 // A plan names local files and programs. It may have been made on Windows and go on elsewhere, or the other way round.
 import { delimiter, posix, resolve, win32 } from 'node:path';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { isExecutable, isOutsideProfile, isWindows, isWindowsPath } from '../../system/platform.js';
-import type { OperationSpec } from '../engine/operation-spec.js';
-import type { Plan } from '../records/plan.js';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { isExecutable, isOutsideProfile, isWindows, isWindowsPath } from '../../system/platform.ts';
+import type { OperationSpec } from '../engine/operation-spec.ts';
+import type { Plan } from '../records/plan.ts';
 
 /** Replaces each local path of the other system by its last name in the working directory. `moved` says so for each. */
 export function withLocalPaths(
@@ -44,7 +44,7 @@ export async function programVerdicts(
   // A missing hook of a move would show only during its outage.
   const mustExist = fromWindows || hookSwitch !== undefined;
   const canStart = windows
-    ? (await import('../../system/windows-program.js')).canStartOnWindows
+    ? (await import('../../system/windows-program.ts')).canStartOnWindows
     : (program: string) => !isWindowsPath(program) && (!mustExist || canStartOnPosix(program));
   return [...new Set(programs)]
     .filter((program) => !/\{\w+\}/.test(program) && !canStart(program))

@@ -1,18 +1,18 @@
-import { path } from '../../api/management-api.js';
-import { listQueueRecords } from '../../api/queues.js';
-import { viewFrom } from '../../checks/facts/views.js';
-import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.js';
-import { type Member, memberNamed, type QueryableMember } from '../../cluster/stored-runs/member.js';
-import { type CliError, TimedOut } from '../../errors.js';
-import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.js';
-import { jobName } from '../engine/job.js';
-import { nodeContext } from '../engine/node-turn.js';
-import { waitUntil, withTimeLimit } from '../engine/wait-until.js';
-import { isUnreachable } from '../reach/unreachable.js';
-import type { NodePlan } from '../records/plan.js';
-import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.js';
-import { verify } from './verify.js';
-import { watchApplications } from './watch-applications.js';
+import { path } from '../../api/management-api.ts';
+import { listQueueRecords } from '../../api/queues.ts';
+import { viewFrom } from '../../checks/facts/views.ts';
+import { computeFaultTolerance, listAllCopies, replicasMissingOn } from '../../checks/survey/queue-copies.ts';
+import { type Member, memberNamed, type QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { type CliError, TimedOut } from '../../errors.ts';
+import { allowsUnreachedNode, type Engine, maySkipNode, runClusterState } from '../engine/engine.ts';
+import { jobName } from '../engine/job.ts';
+import { nodeContext } from '../engine/node-turn.ts';
+import { waitUntil, withTimeLimit } from '../engine/wait-until.ts';
+import { isUnreachable } from '../reach/unreachable.ts';
+import type { NodePlan } from '../records/plan.ts';
+import { dropDataCopy, findDataCopy, wantsDataCopy } from './data-copy.ts';
+import { verify } from './verify.ts';
+import { watchApplications } from './watch-applications.ts';
 
 /** Runs the final steps after all nodes are done: rebalancing, comparison with the baseline, release. */
 export async function runFinalSteps(engine: Engine): Promise<void> {

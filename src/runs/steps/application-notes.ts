@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { WatchedFlow } from '../../checks/applications/steady-flows.js';
-import type { Usage } from '../../checks/applications/usage.js';
-import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.js';
-import { DataError } from '../../errors.js';
-import { fileError } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import type { Engine } from '../engine/engine.js';
-import { runDirectory, writeAtomically } from '../records/journal.js';
-import type { CountedRefusal } from '../records/outages.js';
-import type { Plan } from '../records/plan.js';
+import type { WatchedFlow } from '../../checks/applications/steady-flows.ts';
+import type { Usage } from '../../checks/applications/usage.ts';
+import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
+import { DataError } from '../../errors.ts';
+import { fileError } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import type { Engine } from '../engine/engine.ts';
+import { runDirectory, writeAtomically } from '../records/journal.ts';
+import type { CountedRefusal } from '../records/outages.ts';
+import type { Plan } from '../records/plan.ts';
 
 /** What a run has noted about the applications. It is stored beside the journal, and the parts of a way share it. */
 export interface ApplicationNotes {

@@ -1,12 +1,12 @@
-import { notChecked, toStored, type Verdict } from '../../checks/preflight/verdict.js';
-import { CliError } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { withDeadApplications } from '../progress/outage-text.js';
-import type { RunResult } from '../records/event.js';
-import type { RecordedRun } from '../records/journal.js';
-import { type ApplicationRecord, outagesOf } from '../records/outages.js';
-import { loadNotesIn } from './application-notes.js';
-import { watchesFlows } from './watch-flows.js';
+import { notChecked, toStored, type Verdict } from '../../checks/preflight/verdict.ts';
+import { CliError } from '../../errors.ts';
+import type { Engine } from '../engine/engine.ts';
+import { withDeadApplications } from '../progress/outage-text.ts';
+import type { RunResult } from '../records/event.ts';
+import type { RecordedRun } from '../records/journal.ts';
+import { type ApplicationRecord, outagesOf } from '../records/outages.ts';
+import { loadNotesIn } from './application-notes.ts';
+import { watchesFlows } from './watch-flows.ts';
 
 /** Returns the fields of a run's last event that describe the applications. */
 export function applicationReport(engine: Engine, { outcome, hint }: Pick<RunResult, 'outcome' | 'hint'>) {

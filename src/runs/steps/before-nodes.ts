@@ -1,22 +1,22 @@
 import { existsSync } from 'node:fs';
 import { copyFile, open, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exportDefinitions, type Fields } from '../../api/definitions.js';
-import { parseJson, printJson } from '../../api/json.js';
-import { asRecord } from '../../api/shapes.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { migrationParameterPrefix, runParameters } from '../../cluster/stored-runs/lock-record.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { belongsToMigration, migrationKinds, temporaryPrefix } from '../../cluster/stored-runs/migration-objects.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed, CliError } from '../../errors.js';
-import { writingFile } from '../../system/file-error.js';
-import { makePrivateDirectory } from '../../system/make-folder.js';
-import { verifyDefinitionsText } from '../backup-files/verify.js';
-import { isAccepted } from '../engine/consent.js';
-import { type Engine, runClusterState } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import type { NodePlan } from '../records/plan.js';
+import { exportDefinitions, type Fields } from '../../api/definitions.ts';
+import { parseJson, printJson } from '../../api/json.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { migrationParameterPrefix, runParameters } from '../../cluster/stored-runs/lock-record.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { belongsToMigration, migrationKinds, temporaryPrefix } from '../../cluster/stored-runs/migration-objects.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed, CliError } from '../../errors.ts';
+import { writingFile } from '../../system/file-error.ts';
+import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { verifyDefinitionsText } from '../backup-files/verify.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { type Engine, runClusterState } from '../engine/engine.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import type { NodePlan } from '../records/plan.ts';
 
 /** Downloads what the nodes still need, several at a time: a package that is missing, new or old, stops the run before the first node stops. */
 export async function stagePackages(engine: Engine): Promise<void> {

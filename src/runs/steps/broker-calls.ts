@@ -1,8 +1,8 @@
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { CheckFailed, CliError, Interrupted } from '../../errors.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { runCtlOrThrow } from './node-tool.js';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed, CliError, Interrupted } from '../../errors.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { runCtlOrThrow } from './node-tool.ts';
 
 export interface BrokerCalls<Item> {
   readonly items: readonly Item[];

@@ -1,11 +1,11 @@
-import { backlogBlockers, stopOf } from '../../checks/preflight/backlog.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { TimedOut } from '../../errors.js';
-import { consentTo, liftAccepted } from '../engine/consent.js';
-import { Paused } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import type { PollAnswer } from '../engine/wait-until.js';
+import { backlogBlockers, stopOf } from '../../checks/preflight/backlog.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { TimedOut } from '../../errors.ts';
+import { consentTo, liftAccepted } from '../engine/consent.ts';
+import { Paused } from '../engine/engine.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import type { PollAnswer } from '../engine/wait-until.ts';
 
 /** Seconds for which a backlog may stand still: a drain has disconnected its consumers. */
 const graceSeconds = 30;

@@ -1,15 +1,15 @@
 import { posix } from 'node:path';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { isUpgrade } from '../../cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed } from '../../errors.js';
-import { withBrokerPaths } from '../../machines/broker/broker-scripts.js';
-import type { Output } from '../../ssh/host.js';
-import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.js';
-import { seriesOf } from '../../versions/capabilities.js';
-import { isLifted } from '../engine/consent.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import type { NodePlan } from '../records/plan.js';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed } from '../../errors.ts';
+import { withBrokerPaths } from '../../machines/broker/broker-scripts.ts';
+import type { Output } from '../../ssh/host.ts';
+import { runAsRoot, wrapAsRabbitmq } from '../../ssh/sudo.ts';
+import { seriesOf } from '../../versions/capabilities.ts';
+import { isLifted } from '../engine/consent.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import type { NodePlan } from '../records/plan.ts';
 
 /**
  * A new release series may convert a node's data on its first start, even a failed one (observed: 4.3.6 migrates 4.0.5

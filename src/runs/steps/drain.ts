@@ -1,22 +1,22 @@
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { listQueueRecords } from '../../api/queues.js';
-import { runningVersion } from '../../checks/facts/node-queries.js';
-import { drainedNodes, isDrained } from '../../checks/facts/views.js';
-import { joinNames } from '../../checks/finding.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown, TimedOut, Unavailable } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { isLifted } from '../engine/consent.js';
-import { Paused } from '../engine/engine.js';
-import { hasReachedPhase } from '../engine/node-facts.js';
-import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.js';
-import type { PollAnswer } from '../engine/wait-until.js';
-import { assertNoBacklog } from './count-backlog.js';
-import { type RemainingClients, watchClients } from './drained-clients.js';
-import { awaitQuorumSafe } from './replicas.js';
-import { noteConsumers } from './watch-consumers.js';
-import { noteFlows } from './watch-flows.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { listQueueRecords } from '../../api/queues.ts';
+import { runningVersion } from '../../checks/facts/node-queries.ts';
+import { drainedNodes, isDrained } from '../../checks/facts/views.ts';
+import { joinNames } from '../../checks/finding.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown, TimedOut, Unavailable } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { isLifted } from '../engine/consent.ts';
+import { Paused } from '../engine/engine.ts';
+import { hasReachedPhase } from '../engine/node-facts.ts';
+import { checkPeersHealthy, type NodeContext, type Step } from '../engine/node-turn.ts';
+import type { PollAnswer } from '../engine/wait-until.ts';
+import { assertNoBacklog } from './count-backlog.ts';
+import { type RemainingClients, watchClients } from './drained-clients.ts';
+import { awaitQuorumSafe } from './replicas.ts';
+import { noteConsumers } from './watch-consumers.ts';
+import { noteFlows } from './watch-flows.ts';
 
 /**
  * Puts the node into maintenance mode: clients and leaders move to other nodes. The state that its peers see decides

@@ -1,10 +1,10 @@
-import { listClientConnections } from '../../api/connections.js';
-import { path } from '../../api/management-api.js';
-import { isTcp, type Listener } from '../../api/overview.js';
-import { expectList } from '../../api/shapes.js';
-import { listenersViaTool } from '../../cluster/discovery.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown } from '../../errors.js';
+import { listClientConnections } from '../../api/connections.ts';
+import { path } from '../../api/management-api.ts';
+import { isTcp, type Listener } from '../../api/overview.ts';
+import { expectList } from '../../api/shapes.ts';
+import { listenersViaTool } from '../../cluster/discovery.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown } from '../../errors.ts';
 
 interface Connection {
   readonly name?: string;

@@ -1,21 +1,21 @@
-import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.js';
-import { enableFlagsText } from '../../checks/features/features.js';
-import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from '../../checks/features/flag-guard.js';
-import { riskyFlag } from '../../checks/features/old-queues.js';
-import { messageOf } from '../../checks/finding.js';
-import { retainedLoss } from '../../checks/preflight/khepri.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import { CheckFailed } from '../../errors.js';
-import { commandToType } from '../../text/advice.js';
-import { isAccepted } from '../engine/consent.js';
-import type { Engine } from '../engine/engine.js';
-import { waitUntil } from '../engine/wait-until.js';
-import { flagNote } from '../records/event.js';
-import { mendOldQueues } from './mend-old-queues.js';
+import { enableFeatureFlag, listFeatureFlags } from '../../api/feature-flags.ts';
+import { enableFlagsText } from '../../checks/features/features.ts';
+import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from '../../checks/features/flag-guard.ts';
+import { riskyFlag } from '../../checks/features/old-queues.ts';
+import { messageOf } from '../../checks/finding.ts';
+import { retainedLoss } from '../../checks/preflight/khepri.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { CheckFailed } from '../../errors.ts';
+import { commandToType } from '../../text/advice.ts';
+import { isAccepted } from '../engine/consent.ts';
+import type { Engine } from '../engine/engine.ts';
+import { waitUntil } from '../engine/wait-until.ts';
+import { flagNote } from '../records/event.ts';
+import { mendOldQueues } from './mend-old-queues.ts';
 
 type FlagOptions = Pick<RunOptions, 'featureFlags' | 'khepri'>;
 
-import { noteFlows, noteStop } from './watch-flows.js';
+import { noteFlows, noteStop } from './watch-flows.ts';
 
 /**
  * Enables the disabled stable flags one by one, after a prompt that lists them. khepri_db always has its own prompt,

@@ -1,6 +1,6 @@
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { listNodes } from '../../api/nodes.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { listNodes } from '../../api/nodes.ts';
+import { getOverview, identityColumns } from '../../api/overview.ts';
 import {
   listOldQueues,
   mayHaveOldQueues,
@@ -9,11 +9,11 @@ import {
   obstacleText,
   riskyFlag,
   uncheckedText,
-} from '../../checks/features/old-queues.js';
-import { joinNames, queueNames } from '../../checks/finding.js';
-import { CliError, Interrupted } from '../../errors.js';
-import type { ToolNode } from '../../queues/ask-queues.js';
-import type { Engine } from '../engine/engine.js';
+} from '../../checks/features/old-queues.ts';
+import { joinNames, queueNames } from '../../checks/finding.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import type { ToolNode } from '../../queues/ask-queues.ts';
+import type { Engine } from '../engine/engine.ts';
 
 /**
  * Updates the quorum queues that rabbitmq_4.0.0 would ruin. Returns why that flag must stay disabled, or undefined if it

@@ -1,11 +1,11 @@
 // What consumers can notice about moved messages. The plans of moves and migrations say it beforehand.
 
-import { amqp10Losses, convertsAmqp10, findAmqp10Use } from '../../amqp/amqp10.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { listPolicies } from '../../api/policies.js';
-import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import { entranceOf, federatedEntrances, refusedRetries, visiblePermissions } from '../../queues/rules/entrance.js';
+import { amqp10Losses, convertsAmqp10, findAmqp10Use } from '../../amqp/amqp10.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listPolicies } from '../../api/policies.ts';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import { entranceOf, federatedEntrances, refusedRetries, visiblePermissions } from '../../queues/rules/entrance.ts';
 
 /** Warns of users whose retries the broker would refuse, and of federated entrances. Throws API errors. */
 export async function checkRetries(

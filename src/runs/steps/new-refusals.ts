@@ -1,6 +1,6 @@
 // Decides which refusals a run has caused. All times are in ms.
-import { continuesAfter, lastTime, type Refusal } from '../../checks/applications/refusal.js';
-import type { ApplicationNotes } from './application-notes.js';
+import { continuesAfter, lastTime, type Refusal } from '../../checks/applications/refusal.ts';
+import type { ApplicationNotes } from './application-notes.ts';
 
 /**
  * True if a new refusal pauses the run. It must have recurred since this process took up the run, because the

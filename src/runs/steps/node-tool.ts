@@ -1,7 +1,7 @@
-import type { Member, QueryableMember } from '../../cluster/stored-runs/member.js';
-import { CheckFailed } from '../../errors.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { ifUnreachable } from '../reach/unreachable.js';
+import type { Member, QueryableMember } from '../../cluster/stored-runs/member.ts';
+import { CheckFailed } from '../../errors.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { ifUnreachable } from '../reach/unreachable.ts';
 
 /**
  * Runs a node tool command within the state's timeout. Throws Locked, CheckFailed with its output, and the errors of `runTool`.

@@ -1,11 +1,11 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { joinNames } from '../../checks/finding.js';
-import { readMemberView } from '../../cluster/member-states.js';
-import { mayRunApart } from '../../cluster/other-sides.js';
-import { asUnknown, CheckFailed, NotPermitted, Unavailable } from '../../errors.js';
-import { isAccepted } from '../engine/consent.js';
-import type { Engine } from '../engine/engine.js';
-import type { Plan } from '../records/plan.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { readMemberView } from '../../cluster/member-states.ts';
+import { mayRunApart } from '../../cluster/other-sides.ts';
+import { asUnknown, CheckFailed, NotPermitted, Unavailable } from '../../errors.ts';
+import { isAccepted } from '../engine/consent.ts';
+import type { Engine } from '../engine/engine.ts';
+import type { Plan } from '../records/plan.ts';
 
 /**
  * Throws CheckFailed if the end of a partition could undo the run, and bring back its lock. The `ignored` members may be

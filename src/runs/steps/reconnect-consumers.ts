@@ -1,7 +1,7 @@
-import { listFeatureFlags } from '../../api/feature-flags.js';
-import { getOverview, identityColumns } from '../../api/overview.js';
-import { mapSideBySide } from '../../async/side-by-side.js';
-import { joinNames, queueName } from '../../checks/finding.js';
+import { listFeatureFlags } from '../../api/feature-flags.ts';
+import { getOverview, identityColumns } from '../../api/overview.ts';
+import { mapSideBySide } from '../../async/side-by-side.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
 import {
   type Cancellation,
   clientText,
@@ -14,13 +14,13 @@ import {
   listSubscriptions,
   readQueueOwners,
   stillMissing,
-} from '../../checks/survey/exposed-consumers.js';
-import { connectionCloser } from '../../cluster/connection-closer.js';
-import { TimedOut } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { hasKhepri } from '../../versions/khepri.js';
-import type { Engine } from '../engine/engine.js';
-import { waitUntil } from '../engine/wait-until.js';
+} from '../../checks/survey/exposed-consumers.ts';
+import { connectionCloser } from '../../cluster/connection-closer.ts';
+import { TimedOut } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { hasKhepri } from '../../versions/khepri.ts';
+import type { Engine } from '../engine/engine.ts';
+import { waitUntil } from '../engine/wait-until.ts';
 
 export interface Watch extends Pick<Engine, 'cluster' | 'clock' | 'signal'> {
   readonly report: (reason: string) => void;

@@ -1,15 +1,15 @@
-import { synchroniseQueue } from '../../api/queues.js';
-import { joinNames, queueName } from '../../checks/finding.js';
-import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.js';
-import { listSyncingQueues, mirrorCritical } from '../../checks/queue-health/mirrors.js';
-import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queue-health/quorum.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { commandToType } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { isLifted } from '../engine/consent.js';
-import { hasReachedPhase } from '../engine/node-facts.js';
-import type { NodeContext, Step } from '../engine/node-turn.js';
-import type { Remaining } from '../engine/wait-until.js';
+import { synchroniseQueue } from '../../api/queues.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { groupsThatNeed, groupTitle } from '../../checks/inventory/raft-groups.ts';
+import { listSyncingQueues, mirrorCritical } from '../../checks/queue-health/mirrors.ts';
+import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queue-health/quorum.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { commandToType } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { isLifted } from '../engine/consent.ts';
+import { hasReachedPhase } from '../engine/node-facts.ts';
+import type { NodeContext, Step } from '../engine/node-turn.ts';
+import type { Remaining } from '../engine/wait-until.ts';
 
 /** Waits until nothing would lose its majority without this node. */
 export const awaitQuorum: Step = {

@@ -1,10 +1,10 @@
-import { askNodesVia } from '../../checks/facts/snapshot.js';
-import { groupByMessage, mergeOutcomes } from '../../checks/finding.js';
-import { takeInventory } from '../../checks/inventory/inventory.js';
-import { checkFederation, checkShovels } from '../../checks/inventory/links.js';
-import { asBlocker, notChecked } from '../../checks/preflight/verdict.js';
-import type { Engine } from '../engine/engine.js';
-import { verdictEvent } from '../records/event.js';
+import { askNodesVia } from '../../checks/facts/snapshot.ts';
+import { groupByMessage, mergeOutcomes } from '../../checks/finding.ts';
+import { takeInventory } from '../../checks/inventory/inventory.ts';
+import { checkFederation, checkShovels } from '../../checks/inventory/links.ts';
+import { asBlocker, notChecked } from '../../checks/preflight/verdict.ts';
+import type { Engine } from '../engine/engine.ts';
+import { verdictEvent } from '../records/event.ts';
 
 /**
  * Warns about what is declared and does not run, or runs and is not declared. It never pauses: the fault may be older

@@ -1,7 +1,7 @@
-import type { Host } from '../../ssh/host.js';
-import { localHost } from '../../ssh/local.js';
-import { isWindows } from '../../system/platform.js';
-import type { Engine } from '../engine/engine.js';
+import type { Host } from '../../ssh/host.ts';
+import { localHost } from '../../ssh/local.ts';
+import { isWindows } from '../../system/platform.ts';
+import type { Engine } from '../engine/engine.ts';
 
 interface HookCall {
   readonly env: Readonly<Record<string, string>>;

@@ -1,10 +1,10 @@
 // The broker's periodic clean-up can collide with the deletion of a shovel. The node's supervisor of dynamic shovels then
 // crashes and stays down, and each change of a shovel there gets HTTP 500 (4.0.5).
 
-import { isServerError } from '../../cluster/fallback.js';
-import { CliError, Interrupted } from '../../errors.js';
-import type { Engine } from '../engine/engine.js';
-import { linesFromAnyNode } from './broker-calls.js';
+import { isServerError } from '../../cluster/fallback.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import type { Engine } from '../engine/engine.ts';
+import { linesFromAnyNode } from './broker-calls.ts';
 
 const warned = new WeakSet<Engine>();
 

@@ -1,9 +1,9 @@
 // The temporary shovels with which operations move messages inside a cluster.
 
-import type { ManagementApi } from '../../api/management-api.js';
-import { putParameter } from '../../api/parameters.js';
-import { counted } from '../../format/prose.js';
-import { duration } from '../../format/time-text.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { putParameter } from '../../api/parameters.ts';
+import { counted } from '../../format/prose.ts';
+import { duration } from '../../format/time-text.ts';
 
 export interface TemporaryShovel {
   readonly name: string;

@@ -1,12 +1,12 @@
-import type { Queue } from '../../api/queues.js';
-import { runsWith } from '../../checks/facts/node-queries.js';
-import { joinNames, queueName } from '../../checks/finding.js';
-import { CheckFailed, NotPermitted } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { listPlacements } from '../../queues/queue-replicas.js';
-import { hasReachedPhase } from '../engine/node-facts.js';
-import type { NodeContext, Step } from '../engine/node-turn.js';
-import { atomOf, binaryOf, callInBatches } from './broker-calls.js';
+import type { Queue } from '../../api/queues.ts';
+import { runsWith } from '../../checks/facts/node-queries.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { CheckFailed, NotPermitted } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { listPlacements } from '../../queues/queue-replicas.ts';
+import { hasReachedPhase } from '../engine/node-facts.ts';
+import type { NodeContext, Step } from '../engine/node-turn.ts';
+import { atomOf, binaryOf, callInBatches } from './broker-calls.ts';
 
 /**
  * Moves stream leaders to other nodes: in all releases, drain moves quorum queue leaders but not these. A

@@ -1,5 +1,5 @@
-import { joinNames, queueName } from '../../checks/finding.js';
-import { notChecked, type Verdict } from '../../checks/preflight/verdict.js';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { notChecked, type Verdict } from '../../checks/preflight/verdict.ts';
 import {
   type Baseline,
   countMessagesOf,
@@ -7,16 +7,16 @@ import {
   missingQueues,
   takeBaselineWithoutCount,
   withoutQueues,
-} from '../../checks/survey/baseline.js';
-import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { isLinkQueue } from '../../queues/link-queues.js';
-import { commandToType } from '../../text/advice.js';
-import { isAccepted } from '../engine/consent.js';
-import { type Engine, Paused } from '../engine/engine.js';
-import { waitUntil } from '../engine/wait-until.js';
-import { verdictEvent } from '../records/event.js';
-import { reportInventory } from './report-inventory.js';
+} from '../../checks/survey/baseline.ts';
+import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { isLinkQueue } from '../../queues/link-queues.ts';
+import { commandToType } from '../../text/advice.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { type Engine, Paused } from '../engine/engine.ts';
+import { waitUntil } from '../engine/wait-until.ts';
+import { verdictEvent } from '../records/event.ts';
+import { reportInventory } from './report-inventory.ts';
 
 /** Time in ms after which a missing queue counts as deleted. A queue may be briefly unlisted after a rebalance. */
 const missingGraceMs = 10_000;

@@ -1,29 +1,29 @@
-import { listClientConnections } from '../../api/connections.js';
-import { listLogFiles, readRefusals } from '../../checks/applications/read-refusals.js';
+import { listClientConnections } from '../../api/connections.ts';
+import { listLogFiles, readRefusals } from '../../checks/applications/read-refusals.ts';
 import {
   continuesAfter,
   lastTime,
   mergeRefusals,
   type Refusal,
   refusalsText,
-} from '../../checks/applications/refusal.js';
-import { refusalAdvice } from '../../checks/applications/refusal-advice.js';
-import { readLastingUsage, readUsage, type Usage } from '../../checks/applications/usage.js';
-import { missingConsumers, usageWarnings } from '../../checks/applications/usage-changes.js';
-import { joinNames, messageOf } from '../../checks/finding.js';
-import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import { commandOfRun } from '../../cluster/stored-runs/lock-record.js';
-import { replacesQueues } from '../../cluster/stored-runs/run-kind.js';
-import { asUnknown, CliError, Interrupted } from '../../errors.js';
-import { visible } from '../../format/visible.js';
-import { lines } from '../../text/advice.js';
-import { isAccepted } from '../engine/consent.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { verdictEvent } from '../records/event.js';
-import { type CountedRefusal, countRefusal } from '../records/outages.js';
-import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.js';
-import { isInClosedVhost, isRepeated, overAt, withoutLockOuts } from './new-refusals.js';
-import { watchFlows } from './watch-flows.js';
+} from '../../checks/applications/refusal.ts';
+import { refusalAdvice } from '../../checks/applications/refusal-advice.ts';
+import { readLastingUsage, readUsage, type Usage } from '../../checks/applications/usage.ts';
+import { missingConsumers, usageWarnings } from '../../checks/applications/usage-changes.ts';
+import { joinNames, messageOf } from '../../checks/finding.ts';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
+import { commandOfRun } from '../../cluster/stored-runs/lock-record.ts';
+import { replacesQueues } from '../../cluster/stored-runs/run-kind.ts';
+import { asUnknown, CliError, Interrupted } from '../../errors.ts';
+import { visible } from '../../format/visible.ts';
+import { lines } from '../../text/advice.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { type Engine, Paused, runClusterState } from '../engine/engine.ts';
+import { verdictEvent } from '../records/event.ts';
+import { type CountedRefusal, countRefusal } from '../records/outages.ts';
+import { type ApplicationNotes, loadNotes, saveNotes } from './application-notes.ts';
+import { isInClosedVhost, isRepeated, overAt, withoutLockOuts } from './new-refusals.ts';
+import { watchFlows } from './watch-flows.ts';
 
 /** Notes consumers, default queue types and the refusals that clients already get, unless the run has done so. */
 export async function noteApplications(engine: Engine): Promise<ApplicationNotes> {

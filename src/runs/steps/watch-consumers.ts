@@ -1,8 +1,8 @@
 // Follows the consumers that a node's stop cancels, from before its drain until they are back.
 
 import { rmSync } from 'node:fs';
-import { listQueueRecords } from '../../api/queues.js';
-import { queueName } from '../../checks/finding.js';
+import { listQueueRecords } from '../../api/queues.ts';
+import { queueName } from '../../checks/finding.ts';
 import {
   clientText,
   type ExposedConsumer,
@@ -12,14 +12,14 @@ import {
   readExposure,
   stillMissing,
   withoutLeavers,
-} from '../../checks/survey/exposed-consumers.js';
-import type { Member } from '../../cluster/stored-runs/member.js';
-import { asUnknown } from '../../errors.js';
-import { andMore } from '../../text/first-few.js';
-import { isAccepted } from '../engine/consent.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import type { NodeContext } from '../engine/node-turn.js';
-import { consumersFile, readNotes, writeNotes } from './application-notes.js';
+} from '../../checks/survey/exposed-consumers.ts';
+import type { Member } from '../../cluster/stored-runs/member.ts';
+import { asUnknown } from '../../errors.ts';
+import { andMore } from '../../text/first-few.ts';
+import { isAccepted } from '../engine/consent.ts';
+import { type Engine, Paused, runClusterState } from '../engine/engine.ts';
+import type { NodeContext } from '../engine/node-turn.ts';
+import { consumersFile, readNotes, writeNotes } from './application-notes.ts';
 import {
   awaitCancelled,
   awaitConsumers,
@@ -27,8 +27,8 @@ import {
   returningEarly,
   sparedText,
   type Watch,
-} from './reconnect-consumers.js';
-import { lostConsumerFinding, noteLostConsumers } from './watch-flows.js';
+} from './reconnect-consumers.ts';
+import { lostConsumerFinding, noteLostConsumers } from './watch-flows.ts';
 
 /** Stored beside the journal. After `reconnected`, it has only the consumers that did not come back by themselves. */
 interface ConsumerNotes extends Exposure {

@@ -1,6 +1,6 @@
 // Notes the steady flows before a run disturbs the clients, and waits for them afterwards. All times are in ms.
 
-import type { Refusal } from '../../checks/applications/refusal.js';
+import type { Refusal } from '../../checks/applications/refusal.ts';
 import {
   followFlow,
   isMoving,
@@ -13,19 +13,19 @@ import {
   steadyFlows,
   type WatchedFlow,
   workerKeys,
-} from '../../checks/applications/steady-flows.js';
-import { readClusterFlow, readSampleInterval, type Window } from '../../checks/facts/flows.js';
-import { joinNames, queueName } from '../../checks/finding.js';
-import { CheckFailed, CliError, Interrupted } from '../../errors.js';
-import { clockTime, duration } from '../../format/time-text.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { andMore } from '../../text/first-few.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { wasNamed } from '../engine/consent.js';
-import { type Engine, Paused, runClusterState } from '../engine/engine.js';
-import { flowTitle, lastMessageText } from '../progress/outage-text.js';
-import { silencesOf } from '../records/outages.js';
-import { type FlowNotes, loadFlowNotes, saveFlowNotes } from './application-notes.js';
+} from '../../checks/applications/steady-flows.ts';
+import { readClusterFlow, readSampleInterval, type Window } from '../../checks/facts/flows.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import { CheckFailed, CliError, Interrupted } from '../../errors.ts';
+import { clockTime, duration } from '../../format/time-text.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { andMore } from '../../text/first-few.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { wasNamed } from '../engine/consent.ts';
+import { type Engine, Paused, runClusterState } from '../engine/engine.ts';
+import { flowTitle, lastMessageText } from '../progress/outage-text.ts';
+import { silencesOf } from '../records/outages.ts';
+import { type FlowNotes, loadFlowNotes, saveFlowNotes } from './application-notes.ts';
 
 /** A node samples its counters once in each interval. A busy one is late. */
 const lagOf = (interval: number): number => interval + 5000;

@@ -1,6 +1,6 @@
-import { printJson } from '../../api/json.js';
-import { asRecord } from '../../api/shapes.js';
-import { script } from '../../ssh/script.js';
+import { printJson } from '../../api/json.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { script } from '../../ssh/script.ts';
 
 /** A line of the agent's report. */
 export type AgentEvent =

@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
-import { CheckFailed } from '../../errors.js';
-import type { Host } from '../../ssh/host.js';
-import { script } from '../../ssh/script.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { commandToType } from '../../text/advice.js';
+import { CheckFailed } from '../../errors.ts';
+import type { Host } from '../../ssh/host.ts';
+import { script } from '../../ssh/script.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /** How the machine starts a node's broker. */
 export interface BrokerSetup {

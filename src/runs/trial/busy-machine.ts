@@ -1,6 +1,6 @@
-import { CliError } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import type { Host } from '../../ssh/host.js';
+import { CliError } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import type { Host } from '../../ssh/host.ts';
 
 /** A trial on an idle machine ends within this time. */
 const usualMs = 60_000;

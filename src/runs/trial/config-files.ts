@@ -1,5 +1,5 @@
-import { hideInBrokerOutput, isSecretSetting } from '../../text/hide-secrets.js';
-import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.js';
+import { hideInBrokerOutput, isSecretSetting } from '../../text/hide-secrets.ts';
+import { settingsOfConf, settingsOfTerms } from '../../versions/config-settings.ts';
 
 /** A configuration file that the trial's broker read. It may hold secrets. */
 export interface ConfigFile {

@@ -1,15 +1,15 @@
 import { stripVTControlCharacters } from 'node:util';
-import { reasonInLog } from '../../checks/facts/boot-failures.js';
-import { crashReasons } from '../../checks/facts/crash-reasons.js';
-import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import type { RunOptions } from '../../cluster/stored-runs/run-options.js';
-import type { CliError } from '../../errors.js';
-import { counted } from '../../format/prose.js';
-import { andMore } from '../../text/first-few.js';
-import { hideSecrets, isSecretSetting } from '../../text/hide-secrets.js';
-import { applyOverrides } from '../planning/preflight.js';
-import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.js';
-import { type ConfigFile, type PlacedSetting, placedSettings, secretHider } from './config-files.js';
+import { reasonInLog } from '../../checks/facts/boot-failures.ts';
+import { crashReasons } from '../../checks/facts/crash-reasons.ts';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { CliError } from '../../errors.ts';
+import { counted } from '../../format/prose.ts';
+import { andMore } from '../../text/first-few.ts';
+import { hideSecrets, isSecretSetting } from '../../text/hide-secrets.ts';
+import { applyOverrides } from '../planning/preflight.ts';
+import { type AgentEvent, type Definition, type DefinitionStep, describeObject } from './agent.ts';
+import { type ConfigFile, type PlacedSetting, placedSettings, secretHider } from './config-files.ts';
 
 export interface TrialResult {
   /** Undefined if the trial was inconclusive. */

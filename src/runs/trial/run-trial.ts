@@ -1,20 +1,20 @@
-import { getOverview } from '../../api/overview.js';
-import { messageOf } from '../../checks/finding.js';
-import { findBootRefusals } from '../../checks/preflight/boot-refusals.js';
-import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.js';
-import type { Node } from '../../cluster/cluster.js';
-import { defaultTimeouts } from '../../cluster/stored-runs/state-name.js';
-import { CheckFailed, CliError, DataError, Interrupted, Unavailable } from '../../errors.js';
-import { type Result, value } from '../../format/result.js';
-import { runAsRoot } from '../../ssh/sudo.js';
-import { settingsOf } from '../../versions/config-settings.js';
-import { agent, type DefinitionStep, parseReport, printSteps } from './agent.js';
-import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.js';
-import { noteIfBusy } from './busy-machine.js';
-import type { ConfigFile } from './config-files.js';
-import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.js';
-import { launchFiles, sandboxScript } from './sandbox-scripts.js';
+import { getOverview } from '../../api/overview.ts';
+import { messageOf } from '../../checks/finding.ts';
+import { findBootRefusals } from '../../checks/preflight/boot-refusals.ts';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.ts';
+import type { Node } from '../../cluster/cluster.ts';
+import { defaultTimeouts } from '../../cluster/stored-runs/state-name.ts';
+import { CheckFailed, CliError, DataError, Interrupted, Unavailable } from '../../errors.ts';
+import { type Result, value } from '../../format/result.ts';
+import { runAsRoot } from '../../ssh/sudo.ts';
+import { settingsOf } from '../../versions/config-settings.ts';
+import { agent, type DefinitionStep, parseReport, printSteps } from './agent.ts';
+import { type BrokerSetup, packagedServer, parseSections, printSections, readBrokerSetup } from './broker-setup.ts';
+import { noteIfBusy } from './busy-machine.ts';
+import type { ConfigFile } from './config-files.ts';
+import { judgeTrial, notTried, type TrialRecord, type TrialResult } from './judge.ts';
+import { launchFiles, sandboxScript } from './sandbox-scripts.ts';
 
 export interface TrialRequest {
   /** The version to try, and the program that unpacks it. Default: the installed version. */

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { hostOf } from '../../config/addresses.js';
-import { script } from '../../ssh/script.js';
-import { quoteWord, quoteWords } from '../../text/quote.js';
-import type { BrokerSetup } from './broker-setup.js';
-import type { ConfigFile } from './config-files.js';
+import { hostOf } from '../../config/addresses.ts';
+import { script } from '../../ssh/script.ts';
+import { quoteWord, quoteWords } from '../../text/quote.ts';
+import type { BrokerSetup } from './broker-setup.ts';
+import type { ConfigFile } from './config-files.ts';
 
 /** The trial's own files, as its broker sees them. */
 const trialDirectory = '/rabbitctl-trial';

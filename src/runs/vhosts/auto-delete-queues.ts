@@ -1,19 +1,19 @@
 // An auto-delete queue is deleted with its last consumer, so a lock-out takes its backlog along. No holding queue can
 // prevent that, because only the client knows when it declares the queue again.
 
-import { consumerItems } from '../../api/connections.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { hasStatisticsDisabled } from '../../api/overview.js';
-import { listQueueRecords, listQueues } from '../../api/queues.js';
-import { asRecord } from '../../api/shapes.js';
-import { type Clock, systemClock } from '../../async/clock.js';
-import { collectItems } from '../../async/items.js';
-import { joinNames, queueName } from '../../checks/finding.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { CheckFailed } from '../../errors.js';
-import { messagesText } from '../../queues/message-counts.js';
-import { isLifted, wasNamed } from '../engine/consent.js';
-import type { Engine } from '../engine/engine.js';
+import { consumerItems } from '../../api/connections.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { hasStatisticsDisabled } from '../../api/overview.ts';
+import { listQueueRecords, listQueues } from '../../api/queues.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { type Clock, systemClock } from '../../async/clock.ts';
+import { collectItems } from '../../async/items.ts';
+import { joinNames, queueName } from '../../checks/finding.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import { CheckFailed } from '../../errors.ts';
+import { messagesText } from '../../queues/message-counts.ts';
+import { isLifted, wasNamed } from '../engine/consent.ts';
+import type { Engine } from '../engine/engine.ts';
 
 interface Backlog {
   readonly name: string;

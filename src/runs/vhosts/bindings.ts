@@ -1,7 +1,7 @@
-import { given } from '../../api/given.js';
-import type { ManagementApi } from '../../api/management-api.js';
-import { isFound } from '../../api/refusals.js';
-import { type Binding, type BindingEnds, bind, bindingsBetween, sameArguments, unbind } from '../../api/topology.js';
+import { given } from '../../api/given.ts';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { isFound } from '../../api/refusals.ts';
+import { type Binding, type BindingEnds, bind, bindingsBetween, sameArguments, unbind } from '../../api/topology.ts';
 
 /** Returns the wanted bindings that are not among the current ones. */
 export function lacking(current: readonly Binding[], wanted: readonly Binding[]): readonly Binding[] {

@@ -3,15 +3,15 @@ import {
   closeUserConnections,
   listClientConnections,
   listUserConnections,
-} from '../../api/connections.js';
-import { listUserPermissions, type Permission } from '../../api/permissions.js';
-import { emptyIfNotFound, isFound } from '../../api/refusals.js';
-import { mapSideBySide, requestsAtOnce } from '../../async/side-by-side.js';
-import { joinNames } from '../../checks/finding.js';
-import { connectionCloser } from '../../cluster/connection-closer.js';
-import { CliError, Interrupted } from '../../errors.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { VhostRun } from './vhost-run.js';
+} from '../../api/connections.ts';
+import { listUserPermissions, type Permission } from '../../api/permissions.ts';
+import { emptyIfNotFound, isFound } from '../../api/refusals.ts';
+import { mapSideBySide, requestsAtOnce } from '../../async/side-by-side.ts';
+import { joinNames } from '../../checks/finding.ts';
+import { connectionCloser } from '../../cluster/connection-closer.ts';
+import { CliError, Interrupted } from '../../errors.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { VhostRun } from './vhost-run.ts';
 
 /** Closes the selected connections, and waits until they are gone. `permissions` names the users to ask for. */
 export async function disconnect(

@@ -1,7 +1,7 @@
-import { joinNames, type ListedQueue } from '../../checks/finding.js';
-import type { RunFinding, Verdict } from '../../checks/preflight/verdict.js';
-import { joinQueues } from '../../checks/queue-list.js';
-import type { Override } from '../../cluster/stored-runs/run-options.js';
+import { joinNames, type ListedQueue } from '../../checks/finding.ts';
+import type { RunFinding, Verdict } from '../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../checks/queue-list.ts';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
 
 /** One finding about all `objects`, or none if there are none. */
 export function about(

@@ -1,9 +1,9 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { listQueues } from '../../api/queues.js';
-import { listExchangeNames } from '../../api/topology.js';
-import { listVhosts, startVhost } from '../../api/vhosts.js';
-import { CheckFailed } from '../../errors.js';
-import { type commandToType, lines } from '../../text/advice.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { listQueues } from '../../api/queues.ts';
+import { listExchangeNames } from '../../api/topology.ts';
+import { listVhosts, startVhost } from '../../api/vhosts.ts';
+import { CheckFailed } from '../../errors.ts';
+import { type commandToType, lines } from '../../text/advice.ts';
 
 /** The broker declares this one last, and then starts the virtual host. */
 const lastBuiltIn = 'amq.rabbitmq.trace';

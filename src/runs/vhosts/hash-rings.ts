@@ -1,16 +1,16 @@
 // A consistent-hash exchange numbers its buckets in the order in which the bindings were made, and a key belongs to a
 // number. Removing a binding closes the gap. Only the node tool shows that order, with Mnesia as with Khepri.
 
-import type { Binding } from '../../api/topology.js';
-import { joinNames } from '../../checks/finding.js';
-import type { Verdict } from '../../checks/preflight/verdict.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { Override } from '../../cluster/stored-runs/run-options.js';
-import { CliError } from '../../errors.js';
-import type { Routes } from '../../queues/rules/routes.js';
-import { hashExchangeType } from '../../queues/shards.js';
-import { binaryOf, linesFromAnyNode } from '../steps/broker-calls.js';
-import { inVhost } from './findings.js';
+import type { Binding } from '../../api/topology.ts';
+import { joinNames } from '../../checks/finding.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
+import { CliError } from '../../errors.ts';
+import type { Routes } from '../../queues/rules/routes.ts';
+import { hashExchangeType } from '../../queues/shards.ts';
+import { binaryOf, linesFromAnyNode } from '../steps/broker-calls.ts';
+import { inVhost } from './findings.ts';
 
 /** The bindings of one exchange, in the order of their buckets. */
 export type Ring = readonly Binding[];

@@ -1,5 +1,5 @@
-import type { Parameter } from '../../api/parameters.js';
-import { asRecord } from '../../api/shapes.js';
+import type { Parameter } from '../../api/parameters.ts';
+import { asRecord } from '../../api/shapes.ts';
 
 /** A login that does not exist. Unlike deleting a shovel, inserting it needs no copy of the other end's password. */
 const pausedLogin = 'rabbitctl-migrate-paused:paused@';

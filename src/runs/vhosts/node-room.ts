@@ -1,8 +1,8 @@
 // Checks that the nodes of a cluster can take the messages of a move.
 
-import type { ClusterNode } from '../../api/nodes.js';
-import { notChecked, type RunFinding } from '../../checks/preflight/verdict.js';
-import { commandToType } from '../../text/advice.js';
+import type { ClusterNode } from '../../api/nodes.ts';
+import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
+import { commandToType } from '../../text/advice.ts';
 
 interface Nodes {
   readonly nodes: readonly ClusterNode[];

@@ -1,12 +1,12 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import { hasStatisticsDisabled } from '../../api/overview.js';
-import { listQueues, type Queue } from '../../api/queues.js';
-import { systemClock } from '../../async/clock.js';
-import { joinNames } from '../../checks/finding.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { commandToType, lines } from '../../text/advice.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import { sizeText } from './node-room.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import { hasStatisticsDisabled } from '../../api/overview.ts';
+import { listQueues, type Queue } from '../../api/queues.ts';
+import { systemClock } from '../../async/clock.ts';
+import { joinNames } from '../../checks/finding.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import { commandToType, lines } from '../../text/advice.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import { sizeText } from './node-room.ts';
 
 export interface SampledBacklog {
   readonly name?: string;

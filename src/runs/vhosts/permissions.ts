@@ -1,14 +1,14 @@
 // Removes, borrows and restores the permissions of a virtual host. The record of the run has each change before the broker.
 
-import { allGiven, given } from '../../api/given.js';
-import { connectionLimit } from '../../api/limits.js';
-import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.js';
-import { isFound } from '../../api/refusals.js';
-import { getUser } from '../../api/users.js';
-import { getVhost } from '../../api/vhosts.js';
-import { permitsAll } from '../../queues/rules/entrance.js';
-import { hasFeature } from '../../versions/capabilities.js';
-import type { SavedAccess, VhostRun } from './vhost-run.js';
+import { allGiven, given } from '../../api/given.ts';
+import { connectionLimit } from '../../api/limits.ts';
+import { deletePermission, listVhostPermissions, type Permission, putPermission } from '../../api/permissions.ts';
+import { isFound } from '../../api/refusals.ts';
+import { getUser } from '../../api/users.ts';
+import { getVhost } from '../../api/vhosts.ts';
+import { permitsAll } from '../../queues/rules/entrance.ts';
+import { hasFeature } from '../../versions/capabilities.ts';
+import type { SavedAccess, VhostRun } from './vhost-run.ts';
 
 /** Records the permissions and the connection limit, with those that an earlier attempt has removed. Returns the present ones. */
 export async function saveAccess(run: VhostRun, vhost: string): Promise<readonly Permission[]> {

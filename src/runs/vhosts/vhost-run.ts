@@ -1,7 +1,7 @@
-import type { ManagementApi } from '../../api/management-api.js';
-import type { Permission } from '../../api/permissions.js';
-import type { Cluster } from '../../cluster/cluster.js';
-import type { StateWork } from '../engine/state-work.js';
+import type { ManagementApi } from '../../api/management-api.ts';
+import type { Permission } from '../../api/permissions.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { StateWork } from '../engine/state-work.ts';
 
 /** A run that keeps clients out of a virtual host of one cluster. */
 export interface VhostRun extends StateWork {

@@ -1,7 +1,7 @@
-import { joinNames, joinTexts } from '../../checks/finding.js';
-import type { RunFinding } from '../../checks/preflight/verdict.js';
-import { type Withheld, withheldText } from '../../queues/withheld-messages.js';
-import { commandToType } from '../../text/advice.js';
+import { joinNames, joinTexts } from '../../checks/finding.ts';
+import type { RunFinding } from '../../checks/preflight/verdict.ts';
+import { type Withheld, withheldText } from '../../queues/withheld-messages.ts';
+import { commandToType } from '../../text/advice.ts';
 
 /** A run waits this many seconds for delayed messages, such as the retries of a busy queue. */
 const patience = 30;

@@ -1,5 +1,5 @@
-import { MarkedOutput } from '../marks.js';
-import { modulesPrefix, refusalWord, samplePrefix, sudoMarkPrefix } from './functions.js';
+import { MarkedOutput } from '../marks.ts';
+import { modulesPrefix, refusalWord, samplePrefix, sudoMarkPrefix } from './functions.ts';
 
 /** What the caller does with a program's stdout. */
 export interface OutputUse {

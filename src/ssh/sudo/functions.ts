@@ -1,5 +1,5 @@
-import { quoteWord } from '../../text/quote.js';
-import { script } from '../script.js';
+import { quoteWord } from '../../text/quote.ts';
+import { script } from '../script.ts';
 
 /** Starts the first line of stdout if that line names a mark. */
 export const sudoMarkPrefix = 'rabbitctl-sudo-mark-';

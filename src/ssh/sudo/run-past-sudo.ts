@@ -1,7 +1,7 @@
-import { NotPermitted, OutputWithheld } from '../../errors.js';
-import type { ExecOptions, Host, Output } from '../host.js';
-import { type FilterState, firstLinePrefixes, type OutputUse, SudoFilter } from './filter.js';
-import { filteringSudo, modulesCode, modulesPrefix, plainSudo, unfilteredSudo } from './functions.js';
+import { NotPermitted, OutputWithheld } from '../../errors.ts';
+import type { ExecOptions, Host, Output } from '../host.ts';
+import { type FilterState, firstLinePrefixes, type OutputUse, SudoFilter } from './filter.ts';
+import { filteringSudo, modulesCode, modulesPrefix, plainSudo, unfilteredSudo } from './functions.ts';
 
 export interface SudoOptions extends ExecOptions, OutputUse {
   /** Passes on all output, as a terminal needs it. */

@@ -1,8 +1,8 @@
 // The keys and values that the rules of refusals.ts accept. The versions come from the release tags of
 // rabbitmq-server: the policy validators, `declare_args` of rabbit_amqqueue, and the capabilities of each queue type.
 
-import { nearest } from '../../text/nearest.js';
-import type { FeatureRange } from '../capabilities.js';
+import { nearest } from '../../text/nearest.ts';
+import type { FeatureRange } from '../capabilities.ts';
 
 export interface ValueRule {
   readonly accepts: (value: unknown) => boolean;

@@ -1,10 +1,10 @@
 // The fields of each kind of object in definitions, and what an import does if one is missing or has another type.
 // test/hosts/definition-slips/ compares this with real brokers.
-import type { Fields } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasFeature, isInRange } from '../capabilities.js';
-import { boolean, integer, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.js';
-import { type Broker, type Problems, wrongValue } from './refusal-checks.js';
+import type { Fields } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { hasFeature, isInRange } from '../capabilities.ts';
+import { boolean, integer, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.ts';
+import { type Broker, type Problems, wrongValue } from './refusal-checks.ts';
 
 /** Finds fields that are missing or have the wrong type. */
 export function checkFields(object: Fields, { version }: Broker, kind: string): Problems {

@@ -1,10 +1,10 @@
 // The values that a broker accepts for shovels and federation upstreams. Source: rabbit_shovel_parameters and
 // rabbit_federation_parameters at the release tags. A problem never quotes a value: URIs hold passwords.
-import type { Fields } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasFeature, isInRange } from '../capabilities.js';
-import { boolean, number, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.js';
-import { type Broker, type Problems, unlessExtended, wrongValue } from './refusal-checks.js';
+import type { Fields } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { hasFeature, isInRange } from '../capabilities.ts';
+import { boolean, number, oneOf, text, type ValueRule, type VersionRange } from './accepted-keys.ts';
+import { type Broker, type Problems, unlessExtended, wrongValue } from './refusal-checks.ts';
 
 /** Checks the value of a shovel, an upstream or a set of upstreams. */
 export function checkLink({ component, value }: Fields, broker: Broker): Problems {

@@ -1,8 +1,8 @@
 // The longer checks of the table in refusals.ts.
-import type { Fields } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import { hasFeature, isInRange } from '../capabilities.js';
-import { nearestPolicyKey, number, policyKeys, queueArguments, type ValueRule } from './accepted-keys.js';
+import type { Fields } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { hasFeature, isInRange } from '../capabilities.ts';
+import { nearestPolicyKey, number, policyKeys, queueArguments, type ValueRule } from './accepted-keys.ts';
 
 /** The broker that gets the definitions. Only the version is required; other facts make the answer more exact. */
 export interface Broker {

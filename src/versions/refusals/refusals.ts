@@ -1,15 +1,15 @@
 // What each RabbitMQ version refuses in definitions. test/hosts/definition-refusals.test.ts tests the table against
 // real brokers.
 
-import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.js';
-import { asRecord } from '../../api/shapes.js';
-import { commandToType, migrationAdvice } from '../../text/advice.js';
-import { remembered } from '../../text/remembered.js';
-import { features, hasFeature, isInRange } from '../capabilities.js';
-import { oneOf, policyKeys, type VersionRange } from './accepted-keys.js';
-import { checkFields, checkParameter, checkUserLimits, isTopicBinding } from './field-types.js';
-import { checkLink } from './link-refusals.js';
-import * as checks from './refusal-checks.js';
+import { type Fields, type ObjectKind, objectKinds } from '../../api/definitions.ts';
+import { asRecord } from '../../api/shapes.ts';
+import { commandToType, migrationAdvice } from '../../text/advice.ts';
+import { remembered } from '../../text/remembered.ts';
+import { features, hasFeature, isInRange } from '../capabilities.ts';
+import { oneOf, policyKeys, type VersionRange } from './accepted-keys.ts';
+import { checkFields, checkParameter, checkUserLimits, isTopicBinding } from './field-types.ts';
+import { checkLink } from './link-refusals.ts';
+import * as checks from './refusal-checks.ts';
 
 export type Broker = checks.Broker;
 

@@ -1,8 +1,8 @@
-import { asAdministrator } from '../../hosts/as-administrator.js';
-import { declareQueues } from '../../hosts/scale/declare-queues.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { onHost, prepareHost } from '../measure.js';
-import type { ScaleCase } from './scale-case.js';
+import { asAdministrator } from '../../hosts/as-administrator.ts';
+import { declareQueues } from '../../hosts/scale/declare-queues.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { onHost, prepareHost } from '../measure.ts';
+import type { ScaleCase } from './scale-case.ts';
 
 const vhost = 'bench-grow';
 

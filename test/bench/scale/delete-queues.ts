@@ -1,12 +1,12 @@
 import { Pool } from 'undici';
-import { mapSideBySide } from '../../../src/async/side-by-side.js';
-import { programArgv } from '../../helpers/program.js';
-import { asAdministrator } from '../../hosts/as-administrator.js';
-import { declareQueues } from '../../hosts/scale/declare-queues.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { here } from '../measure.js';
-import { sideBySide } from '../side-by-side.js';
-import type { ScaleCase } from './scale-case.js';
+import { mapSideBySide } from '../../../src/async/side-by-side.ts';
+import { programArgv } from '../../helpers/program.ts';
+import { asAdministrator } from '../../hosts/as-administrator.ts';
+import { declareQueues } from '../../hosts/scale/declare-queues.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { here } from '../measure.ts';
+import { sideBySide } from '../side-by-side.ts';
+import type { ScaleCase } from './scale-case.ts';
 
 const vhost = 'bench-delete';
 

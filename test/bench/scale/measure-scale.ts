@@ -1,10 +1,10 @@
-import { Meter } from '../../hosts/scale/meter.js';
-import { findLab, upLab } from '../../lab/lab.js';
-import { machine } from '../table.js';
-import { addReplicas } from './add-replicas.js';
-import { deleteQueues } from './delete-queues.js';
-import { migrateQueues } from './migrate-queues.js';
-import type { Comparison, ScaleCase } from './scale-case.js';
+import { Meter } from '../../hosts/scale/meter.ts';
+import { findLab, upLab } from '../../lab/lab.ts';
+import { machine } from '../table.ts';
+import { addReplicas } from './add-replicas.ts';
+import { deleteQueues } from './delete-queues.ts';
+import { migrateQueues } from './migrate-queues.ts';
+import type { Comparison, ScaleCase } from './scale-case.ts';
 
 const cases: Readonly<Record<string, ScaleCase>> = {
   'delete-queues': deleteQueues,

@@ -1,6 +1,6 @@
-import { enablePlugins } from '../../hosts/migration/scene.js';
-import { migrateShortQueues } from '../../hosts/scale/migrate-short-queues.js';
-import type { Comparison, ScaleCase } from './scale-case.js';
+import { enablePlugins } from '../../hosts/migration/scene.ts';
+import { migrateShortQueues } from '../../hosts/scale/migrate-short-queues.ts';
+import type { Comparison, ScaleCase } from './scale-case.ts';
 
 /** The outage is the time of the states from `lock-out` to `let-in`. */
 export const migrateQueues: ScaleCase = async ({ lab, meter, sized, baseline }) => {

@@ -1,5 +1,5 @@
-import type { Meter } from '../../hosts/scale/meter.js';
-import type { Lab } from '../../lab/lab.js';
+import type { Meter } from '../../hosts/scale/meter.ts';
+import type { Lab } from '../../lab/lab.ts';
 
 export interface ScaleScene {
   /** A cluster of three nodes. A case leaves it as it was. */

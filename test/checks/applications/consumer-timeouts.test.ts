@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { parseConsumerTimeouts } from '../../../src/checks/applications/consumer-timeouts.js';
-import { parseRefusal } from '../../../src/checks/applications/refusal.js';
-import { script } from '../../../src/ssh/script.js';
-import { channelError, exception, logged } from './log-lines.js';
+import { parseConsumerTimeouts } from '../../../src/checks/applications/consumer-timeouts.ts';
+import { parseRefusal } from '../../../src/checks/applications/refusal.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { channelError, exception, logged } from './log-lines.ts';
 
 const noon = Date.UTC(2026, 10, 25, 12);
 const closed = (limit: number) =>

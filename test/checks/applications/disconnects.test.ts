@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { parseDisconnect } from '../../../src/checks/applications/disconnects.js';
-import { parseRefusal } from '../../../src/checks/applications/refusal.js';
-import { judgeDisconnects } from '../../../src/doctor/lost-connections.js';
-import { script } from '../../../src/ssh/script.js';
-import { channelError, exception, stamp } from './log-lines.js';
+import { parseDisconnect } from '../../../src/checks/applications/disconnects.ts';
+import { parseRefusal } from '../../../src/checks/applications/refusal.ts';
+import { judgeDisconnects } from '../../../src/doctor/lost-connections.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { channelError, exception, stamp } from './log-lines.ts';
 
 const noon = Date.UTC(2026, 10, 25, 12);
 const peer = '10.0.0.9:40112 -> 10.0.0.1:5672';

@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { mergeRefusals, parseRefusal } from '../../../src/checks/applications/refusal.js';
-import { refusalAdvice } from '../../../src/checks/applications/refusal-advice.js';
-import { logExcerpt } from '../../../src/checks/facts/crash-reasons.js';
-import { judgeRefusals } from '../../../src/doctor/refused-clients.js';
-import { script } from '../../../src/ssh/script.js';
-import { seeded, textOf } from '../../helpers/properties.js';
-import { channelError, exception, logged, nodeDown, stamp, wrongType } from './log-lines.js';
+import { mergeRefusals, parseRefusal } from '../../../src/checks/applications/refusal.ts';
+import { refusalAdvice } from '../../../src/checks/applications/refusal-advice.ts';
+import { logExcerpt } from '../../../src/checks/facts/crash-reasons.ts';
+import { judgeRefusals } from '../../../src/doctor/refused-clients.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { seeded, textOf } from '../../helpers/properties.ts';
+import { channelError, exception, logged, nodeDown, stamp, wrongType } from './log-lines.ts';
 
 const noon = Date.UTC(2026, 10, 25, 12);
 const entry = (head: string, detail: string, at = noon) => logged(`${head}\n${detail}`, at);

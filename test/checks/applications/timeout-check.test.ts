@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { consumerTimeouts } from '../../../src/checks/applications/timeout-check.js';
-import { member, survey, upgradeTo, verdictLines } from '../preflight/surveys.js';
+import { consumerTimeouts } from '../../../src/checks/applications/timeout-check.ts';
+import { member, survey, upgradeTo, verdictLines } from '../preflight/surveys.ts';
 
 const queues = [
   { name: 'orders', type: 'quorum' },

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { reasonInLog } from '../../../src/checks/facts/boot-failures.js';
-import { between, listOf, seeded } from '../../helpers/properties.js';
+import { reasonInLog } from '../../../src/checks/facts/boot-failures.ts';
+import { between, listOf, seeded } from '../../helpers/properties.ts';
 
 it('reads from a log why a broker does not boot', () => {
   expect(reasonInLog('… {disabled_required_feature_flag,stream_filtering} …')).toMatch(/feature flags/);

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { crashReasons, logExcerpt } from '../../../src/checks/facts/crash-reasons.js';
-import { explainFailedBoot } from '../../../src/checks/facts/failed-boot.js';
-import { parseBootTime, slowBootWarning } from '../../../src/machines/broker/boot-time.js';
-import { script } from '../../../src/ssh/script.js';
-import { seeded } from '../../helpers/properties.js';
+import { crashReasons, logExcerpt } from '../../../src/checks/facts/crash-reasons.ts';
+import { explainFailedBoot } from '../../../src/checks/facts/failed-boot.ts';
+import { parseBootTime, slowBootWarning } from '../../../src/machines/broker/boot-time.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 /** The output of a real 4.2.5. The log begins with an unrelated crash of the boot before. */
 const fixture = (name: string) => join(import.meta.dirname, `../../fixtures/crashes/${name}.txt`);

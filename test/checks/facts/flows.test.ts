@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { flowOf } from '../../../src/checks/facts/flows.js';
+import { flowOf } from '../../../src/checks/facts/flows.ts';
 
 /** The counter of an answer, from the number of messages in each step, oldest first. */
 function counter(messages: readonly number[], step = 20) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { isDrained } from '../../../src/checks/facts/views.js';
-import { CheckFailed, Unavailable } from '../../../src/errors.js';
-import { administrator, fakeApi } from '../../commands/fakes.js';
+import { isDrained } from '../../../src/checks/facts/views.ts';
+import { CheckFailed, Unavailable } from '../../../src/errors.ts';
+import { administrator, fakeApi } from '../../commands/fakes.ts';
 
 type Named = Parameters<typeof isDrained>[0];
 

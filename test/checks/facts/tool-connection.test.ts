@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { isApplicationRunning } from '../../../src/checks/facts/views.js';
-import { initialSyncPending } from '../../../src/checks/queue-health/quorum.js';
-import { isRunningViaTool } from '../../../src/cluster/discovery.js';
-import { ToolCannotConnect } from '../../../src/cluster/tool-connection.js';
-import { CheckFailed } from '../../../src/errors.js';
-import type { BrokerProbe, BrokerService } from '../../../src/machines/broker/broker-service.js';
-import { nodeOf, three } from '../clusters.js';
+import { isApplicationRunning } from '../../../src/checks/facts/views.ts';
+import { initialSyncPending } from '../../../src/checks/queue-health/quorum.ts';
+import { isRunningViaTool } from '../../../src/cluster/discovery.ts';
+import { ToolCannotConnect } from '../../../src/cluster/tool-connection.ts';
+import { CheckFailed } from '../../../src/errors.ts';
+import type { BrokerProbe, BrokerService } from '../../../src/machines/broker/broker-service.ts';
+import { nodeOf, three } from '../clusters.ts';
 
 const [name] = three;
 

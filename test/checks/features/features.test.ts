@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { checkDeprecatedFeatures } from '../../../src/checks/features/features.js';
-import { namesOf } from '../../../src/checks/finding.js';
-import { CheckFailed } from '../../../src/errors.js';
-import { member } from '../preflight/surveys.js';
+import { checkDeprecatedFeatures } from '../../../src/checks/features/features.ts';
+import { namesOf } from '../../../src/checks/finding.ts';
+import { CheckFailed } from '../../../src/errors.ts';
+import { member } from '../preflight/surveys.ts';
 
 function check(queues: unknown) {
   const answers = { 'deprecated-features/used': [{ name: 'transient_nonexcl_queues' }], queues };

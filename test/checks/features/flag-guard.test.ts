@@ -1,17 +1,17 @@
 // No flag is enabled or advised unless every member of the cluster allows it.
 import { describe, expect, test } from 'vitest';
-import { ApiUnavailable } from '../../../src/api/errors.js';
-import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
-import { checkFeatureFlags } from '../../../src/checks/features/features.js';
-import { flags as flagsCheck } from '../../../src/checks/preflight/features.js';
-import { khepri } from '../../../src/checks/preflight/khepri.js';
-import enableFeatureFlag from '../../../src/commands/enable_feature_flag.js';
-import { type CliError, Unavailable } from '../../../src/errors.js';
-import { checkUpgrade } from '../../../src/operations/check-upgrade/check-upgrade.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { enableFlags } from '../../../src/runs/steps/enable-flags.js';
-import { administrator, fakeApi, instanceOf } from '../../commands/fakes.js';
-import { member, survey, upgradeTo, verdictLines } from '../preflight/surveys.js';
+import { ApiUnavailable } from '../../../src/api/errors.ts';
+import type { Snapshot } from '../../../src/checks/facts/snapshot.ts';
+import { checkFeatureFlags } from '../../../src/checks/features/features.ts';
+import { flags as flagsCheck } from '../../../src/checks/preflight/features.ts';
+import { khepri } from '../../../src/checks/preflight/khepri.ts';
+import enableFeatureFlag from '../../../src/commands/enable_feature_flag.ts';
+import { type CliError, Unavailable } from '../../../src/errors.ts';
+import { checkUpgrade } from '../../../src/operations/check-upgrade/check-upgrade.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { enableFlags } from '../../../src/runs/steps/enable-flags.ts';
+import { administrator, fakeApi, instanceOf } from '../../commands/fakes.ts';
+import { member, survey, upgradeTo, verdictLines } from '../preflight/surveys.ts';
 
 interface Facts {
   version?: string;

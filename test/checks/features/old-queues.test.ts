@@ -1,16 +1,16 @@
 // rabbitmq_4.0.0 is neither enabled nor advised while it would ruin a quorum queue.
 import { describe, expect, test } from 'vitest';
-import { ApiUnavailable } from '../../../src/api/errors.js';
-import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
-import { checkFeatureFlags } from '../../../src/checks/features/features.js';
-import { mendExpression } from '../../../src/checks/features/old-queues.js';
-import { flags as flagsCheck } from '../../../src/checks/preflight/features.js';
-import enableFeatureFlag from '../../../src/commands/enable_feature_flag.js';
-import { type CliError, Unavailable } from '../../../src/errors.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { enableFlags } from '../../../src/runs/steps/enable-flags.js';
-import { fakeApi, instanceOf } from '../../commands/fakes.js';
-import { three, upgradeTo, verdictLines } from '../preflight/surveys.js';
+import { ApiUnavailable } from '../../../src/api/errors.ts';
+import type { Snapshot } from '../../../src/checks/facts/snapshot.ts';
+import { checkFeatureFlags } from '../../../src/checks/features/features.ts';
+import { mendExpression } from '../../../src/checks/features/old-queues.ts';
+import { flags as flagsCheck } from '../../../src/checks/preflight/features.ts';
+import enableFeatureFlag from '../../../src/commands/enable_feature_flag.ts';
+import { type CliError, Unavailable } from '../../../src/errors.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { enableFlags } from '../../../src/runs/steps/enable-flags.ts';
+import { fakeApi, instanceOf } from '../../commands/fakes.ts';
+import { three, upgradeTo, verdictLines } from '../preflight/surveys.ts';
 
 const names = ['rabbitmq_4.0.0', 'rabbitmq_4.1.0', 'other'];
 const ruin = 'rabbitmq_4.0.0 would ruin these quorum queues, which still have the format of 3.13: orders in shop';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { askNodesVia } from '../../../src/checks/facts/snapshot.js';
-import { checkFederation, checkShovels } from '../../../src/checks/inventory/links.js';
-import { erlangText } from '../../../src/checks/inventory/texts.js';
-import type { Answers } from '../../commands/fakes.js';
-import { type Facts, findingLines, healthOf, nodeOf, three } from '../clusters.js';
+import { askNodesVia } from '../../../src/checks/facts/snapshot.ts';
+import { checkFederation, checkShovels } from '../../../src/checks/inventory/links.ts';
+import { erlangText } from '../../../src/checks/inventory/texts.ts';
+import type { Answers } from '../../commands/fakes.ts';
+import { type Facts, findingLines, healthOf, nodeOf, three } from '../clusters.ts';
 
 const says = (...lines: readonly (readonly [kind: string, queue: string, detail?: string])[]): Facts => {
   const printed = lines.map(([kind, queue, detail = '']) => `${kind} ${btoa(queue)} ${detail}\n`);

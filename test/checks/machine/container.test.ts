@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { readRefusals } from '../../../src/checks/applications/read-refusals.js';
-import { explainContainer } from '../../../src/checks/machine/container.js';
-import { readLogTail } from '../../../src/checks/machine/machine-inspection.js';
-import { Unavailable } from '../../../src/errors.js';
-import { readContainerLog } from '../../../src/machines/containers/container-log.js';
-import { containerOf } from '../../../src/machines/containers/engines.js';
-import type { Container } from '../../../src/ssh/container.js';
-import type { Host } from '../../../src/ssh/host.js';
-import { localHost } from '../../../src/ssh/local.js';
+import { readRefusals } from '../../../src/checks/applications/read-refusals.ts';
+import { explainContainer } from '../../../src/checks/machine/container.ts';
+import { readLogTail } from '../../../src/checks/machine/machine-inspection.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { readContainerLog } from '../../../src/machines/containers/container-log.ts';
+import { containerOf } from '../../../src/machines/containers/engines.ts';
+import type { Container } from '../../../src/ssh/container.ts';
+import type { Host } from '../../../src/ssh/host.ts';
+import { localHost } from '../../../src/ssh/local.ts';
 
 /** An engine that prints the answer of the first key that its command line contains. An `Error` is a failure. */
 function engine(prefix: string, answers: Readonly<Record<string, string | object>>) {

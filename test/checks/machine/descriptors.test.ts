@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { TimedOut } from '../../../src/errors.js';
-import { type Facts, healthOf, three } from '../clusters.js';
+import { TimedOut } from '../../../src/errors.ts';
+import { type Facts, healthOf, three } from '../clusters.ts';
 
 const [, mq2] = three;
 const connections = Array.from({ length: 300 }, (_, port) => ({

@@ -1,9 +1,9 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { openApi } from '../../../src/api/client.js';
-import { checkHttpAccess } from '../../../src/checks/machine/connectivity.js';
-import type { Node } from '../../../src/cluster/cluster.js';
+import { openApi } from '../../../src/api/client.ts';
+import { checkHttpAccess } from '../../../src/checks/machine/connectivity.ts';
+import type { Node } from '../../../src/cluster/cluster.ts';
 
 const servers: Server[] = [];
 afterEach(() => {

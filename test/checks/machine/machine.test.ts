@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { checkMachine } from '../../../src/checks/machine/machine.js';
-import type { InspectedFacts, InspectedMachine } from '../../../src/checks/machine/machine-inspection.js';
-import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
+import { checkMachine } from '../../../src/checks/machine/machine.ts';
+import type { InspectedFacts, InspectedMachine } from '../../../src/checks/machine/machine-inspection.ts';
+import type { BrokerProbe } from '../../../src/machines/broker/broker-service.ts';
 
 const healthy: InspectedFacts = {
   ...{ cookieOwner: 'rabbitmq 400', cookieHash: 'c0', version: '4.0.5-5' },

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { limitScript } from '../../../src/checks/machine/clock.js';
-import { findingLines, healthOf } from '../clusters.js';
+import { limitScript } from '../../../src/checks/machine/clock.ts';
+import { findingLines, healthOf } from '../clusters.ts';
 
 /** Runs the script on a copy of /proc and /sys/fs/cgroup. */
 function limits(cgroup: string, mount: string, files: Readonly<Record<string, string>>, comm = 'beam.smp'): string {

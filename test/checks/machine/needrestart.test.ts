@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { describeNeedrestart, needrestartIn } from '../../../src/checks/machine/needrestart.js';
-import { script } from '../../../src/ssh/script.js';
+import { describeNeedrestart, needrestartIn } from '../../../src/checks/machine/needrestart.ts';
+import { script } from '../../../src/ssh/script.ts';
 
 const unit = 'rabbitmq-server.service';
 const hookWith = (options: string) => `DPkg::Post-Invoke {"/usr/lib/needrestart/apt-pinvoke ${options} || true"; };\n`;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { checkPeerConnections } from '../../../src/checks/machine/connectivity.js';
-import type { InspectedFacts } from '../../../src/checks/machine/machine-inspection.js';
-import type { Node } from '../../../src/cluster/cluster.js';
+import { checkPeerConnections } from '../../../src/checks/machine/connectivity.ts';
+import type { InspectedFacts } from '../../../src/checks/machine/machine-inspection.ts';
+import type { Node } from '../../../src/cluster/cluster.ts';
 
 /** A node whose machine answers the connection script with this output. */
 const looked = (name: string, stdout: string, facts: Partial<InspectedFacts> = {}, code = 0) => ({

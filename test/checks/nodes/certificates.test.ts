@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer as createTcpServer, type Server } from 'node:net';
 import { createServer, type TlsOptions } from 'node:tls';
 import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
-import { checkCertificates } from '../../../src/checks/nodes/certificates.js';
-import { Authority } from '../../api/certificates.js';
-import { skipWithout } from '../../helpers/skipping.js';
-import { failed, nodeOf, notFound, usualLimits } from '../clusters.js';
+import type { Snapshot } from '../../../src/checks/facts/snapshot.ts';
+import { checkCertificates } from '../../../src/checks/nodes/certificates.ts';
+import { Authority } from '../../api/certificates.ts';
+import { skipWithout } from '../../helpers/skipping.ts';
+import { failed, nodeOf, notFound, usualLimits } from '../clusters.ts';
 
 beforeEach((context) => skipWithout(context, 'openssl'));
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { compareClusterIds, isStrayId } from '../../../src/checks/nodes/cluster-id.js';
-import { NotFound, NotPermitted, TimedOut } from '../../../src/errors.js';
-import { member } from '../preflight/surveys.js';
+import { compareClusterIds, isStrayId } from '../../../src/checks/nodes/cluster-id.ts';
+import { NotFound, NotPermitted, TimedOut } from '../../../src/errors.ts';
+import { member } from '../preflight/surveys.ts';
 
 it.each([
   ['b', ['a', 'a', 'b'], true],

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { ApiUnavailable, LoginRefused, NoConnectionInTime } from '../../../src/api/errors.js';
-import { thisOwner } from '../../../src/cluster/stored-runs/lock-record.js';
-import { TimedOut, Unavailable } from '../../../src/errors.js';
-import { takeHealth } from '../../../src/health/take-health.js';
-import { clusterOf, downRow, findingLines, healthOf, nodeOf, row, three, usualLimits } from '../clusters.js';
+import { ApiUnavailable, LoginRefused, NoConnectionInTime } from '../../../src/api/errors.ts';
+import { thisOwner } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { TimedOut, Unavailable } from '../../../src/errors.ts';
+import { takeHealth } from '../../../src/health/take-health.ts';
+import { clusterOf, downRow, findingLines, healthOf, nodeOf, row, three, usualLimits } from '../clusters.ts';
 
 const [mq1, mq2, mq3] = three;
 const refused = new ApiUnavailable('refused', 'nothing listens on mq3:15672', { reached: false });

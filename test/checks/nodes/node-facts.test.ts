@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Snapshot } from '../../../src/checks/facts/snapshot.js';
-import { checkVersions } from '../../../src/checks/nodes/versions.js';
-import { NotPermitted, Unavailable } from '../../../src/errors.js';
-import { failed, findingLines, healthOf, nodeOf, notFound, three } from '../clusters.js';
+import type { Snapshot } from '../../../src/checks/facts/snapshot.ts';
+import { checkVersions } from '../../../src/checks/nodes/versions.ts';
+import { NotPermitted, Unavailable } from '../../../src/errors.ts';
+import { failed, findingLines, healthOf, nodeOf, notFound, three } from '../clusters.ts';
 
 test('reports virtual hosts that are down on a node', async () => {
   const answers = {
@@ -142,8 +142,8 @@ test('reports clock skew over SSH and skips unreachable machines', async () => {
     const run = async () => Promise.reject(new Unavailable(`no SSH to ${name}`));
     return { ...node, host: { ...node.host, run } };
   });
-  const { checkClocks } = await import('../../../src/checks/machine/clock.js');
-  const { usualLimits: limits } = await import('../clusters.js');
+  const { checkClocks } = await import('../../../src/checks/machine/clock.ts');
+  const { usualLimits: limits } = await import('../clusters.ts');
   const nodes = unreached.map((node) => ({ name: node.name, node, answersWhoami: false }));
   const asked = { cluster: undefined as never, limits, nodes };
   expect((await checkClocks({ ...asked, apiOnly: false })).notChecked.map(({ node }) => node)).toEqual(three);

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { ApiUnavailable } from '../../../src/api/errors.js';
-import type { ManagementApi } from '../../../src/api/management-api.js';
-import { askNodesVia, membersOf, type NodeAnswers, type Snapshot } from '../../../src/checks/facts/snapshot.js';
-import { compareViews } from '../../../src/checks/nodes/membership.js';
-import { checkReach } from '../../../src/checks/nodes/reach.js';
-import type { Node } from '../../../src/cluster/cluster.js';
-import { administrator, fakeApi } from '../../commands/fakes.js';
+import { ApiUnavailable } from '../../../src/api/errors.ts';
+import type { ManagementApi } from '../../../src/api/management-api.ts';
+import { askNodesVia, membersOf, type NodeAnswers, type Snapshot } from '../../../src/checks/facts/snapshot.ts';
+import { compareViews } from '../../../src/checks/nodes/membership.ts';
+import { checkReach } from '../../../src/checks/nodes/reach.ts';
+import type { Node } from '../../../src/cluster/cluster.ts';
+import { administrator, fakeApi } from '../../commands/fakes.ts';
 
 const names = ['rabbit@a', 'rabbit@b', 'rabbit@c'];
 const nodeAt = (name: string, api: ManagementApi) => ({ name, api, address: api }) as Node;

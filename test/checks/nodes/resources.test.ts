@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { resolveThreshold } from '../../../src/config/health-thresholds.js';
-import { failed, findingLines, healthOf, notFound, three, usualLimits } from '../clusters.js';
+import { resolveThreshold } from '../../../src/config/health-thresholds.ts';
+import { failed, findingLines, healthOf, notFound, three, usualLimits } from '../clusters.ts';
 
 test('reports an alarm once, without an extra threshold finding', async () => {
   const reason = 'There are alarms in effect in the cluster';

@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
-import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.js';
+import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.ts';
+import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.ts';
 
 const advice = (level: Verdict['level'], setting: string): Verdict => ({
   check: 'c',

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { bootDefinitions } from '../../../src/checks/preflight/boot-definitions.js';
-import { bootSettingsOf } from '../../../src/checks/survey/boot-definitions.js';
-import { correctDefinitions } from '../../../src/definitions/boot/correct.js';
-import { readFilesScript } from '../../../src/definitions/boot/read-files.js';
-import { settingsOf } from '../../../src/versions/config-settings.js';
-import { member, restart, survey, upgradeTo, verdictLines } from './surveys.js';
+import { bootDefinitions } from '../../../src/checks/preflight/boot-definitions.ts';
+import { bootSettingsOf } from '../../../src/checks/survey/boot-definitions.ts';
+import { correctDefinitions } from '../../../src/definitions/boot/correct.ts';
+import { readFilesScript } from '../../../src/definitions/boot/read-files.ts';
+import { settingsOf } from '../../../src/versions/config-settings.ts';
+import { member, restart, survey, upgradeTo, verdictLines } from './surveys.ts';
 
 const filesOf = (conf: string, terms = '') => ({
   'rabbitmq.conf': conf,

@@ -1,8 +1,8 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { capacity, disk } from '../../../src/checks/preflight/capacity.js';
-import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { capacity, disk } from '../../../src/checks/preflight/capacity.ts';
+import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const using = (...used: readonly number[]) => {
   const view = used.map((mem_used, at) => ({

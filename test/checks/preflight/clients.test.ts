@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { clients, declarations } from '../../../src/checks/preflight/clients.js';
-import { Unavailable } from '../../../src/errors.js';
-import { type Answers, three, upgradeTo, verdictLines } from './surveys.js';
+import { clients, declarations } from '../../../src/checks/preflight/clients.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { type Answers, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const amqplib = (version: string) => ({ protocol: 'AMQP 0-9-1', client_properties: { product: 'amqplib', version } });
 

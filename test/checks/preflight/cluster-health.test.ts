@@ -6,9 +6,9 @@ import {
   leaders,
   metadataStore,
   vhosts,
-} from '../../../src/checks/preflight/cluster-health.js';
-import { Unavailable } from '../../../src/errors.js';
-import { failedCheck, member, restart, survey, three, verdictLines } from './surveys.js';
+} from '../../../src/checks/preflight/cluster-health.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { failedCheck, member, restart, survey, three, verdictLines } from './surveys.ts';
 
 const unelected = 'health/checks/quorum-queues-without-elected-leaders/all-vhosts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { deadLetters } from '../../../src/checks/preflight/dead-letters.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { restart, three } from './surveys.js';
+import { deadLetters } from '../../../src/checks/preflight/dead-letters.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { restart, three } from './surveys.ts';
 
 const toDefault = { 'x-dead-letter-exchange': '' };
 const strategy = { 'dead-letter-strategy': 'at-least-once' };

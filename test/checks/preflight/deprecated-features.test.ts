@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
-import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
-import { deniedSince } from '../../../src/versions/version-requirements.js';
-import { type Facts, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.ts';
+import { deprecatedFeatures } from '../../../src/checks/preflight/features.ts';
+import { deniedSince } from '../../../src/versions/version-requirements.ts';
+import { type Facts, member, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const uses = (name: string) => ({ answers: { 'deprecated-features/used': [{ name }] } });
 const permits = (conf: string) => ({ files: { 'rabbitmq.conf': conf, 'advanced.config': '', enabled_plugins: '' } });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { erlang } from '../../../src/checks/preflight/erlang.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { type Facts, restart, three, upgradeTo, verdictLines } from './surveys.js';
+import { erlang } from '../../../src/checks/preflight/erlang.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import { type Facts, restart, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const runs = (version: string): Facts => ({ overview: { rabbitmq_version: '4.0.5', erlang_version: version } });
 const brings = (from: string, to: string): Facts => ({

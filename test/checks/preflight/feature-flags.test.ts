@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { flags } from '../../../src/checks/preflight/features.js';
-import { khepri, retainedLoss } from '../../../src/checks/preflight/khepri.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { NotPermitted } from '../../../src/errors.js';
-import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { flags } from '../../../src/checks/preflight/features.ts';
+import { khepri, retainedLoss } from '../../../src/checks/preflight/khepri.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import { NotPermitted } from '../../../src/errors.ts';
+import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const flag = (name: string, state: string, stability = 'stable') => ({ name, state, stability });
 const judge = async (version: string, target: string | undefined, ...known: readonly ReturnType<typeof flag>[]) =>

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { type ManagementApi, path } from '../../../src/api/management-api.js';
-import { missingConsumers } from '../../../src/checks/applications/usage-changes.js';
-import { federation } from '../../../src/checks/preflight/federation.js';
-import type { Baseline } from '../../../src/checks/survey/baseline.js';
-import { listConsumers } from '../../../src/checks/survey/exposed-consumers.js';
-import type { Node } from '../../../src/cluster/cluster.js';
-import { Unavailable } from '../../../src/errors.js';
-import { compareBaseline } from '../../../src/runs/steps/verify.js';
-import { specs } from '../../operations/specs.js';
-import { type Answers, api, verdictLines } from './surveys.js';
+import { type ManagementApi, path } from '../../../src/api/management-api.ts';
+import { missingConsumers } from '../../../src/checks/applications/usage-changes.ts';
+import { federation } from '../../../src/checks/preflight/federation.ts';
+import type { Baseline } from '../../../src/checks/survey/baseline.ts';
+import { listConsumers } from '../../../src/checks/survey/exposed-consumers.ts';
+import type { Node } from '../../../src/cluster/cluster.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { compareBaseline } from '../../../src/runs/steps/verify.ts';
+import { specs } from '../../operations/specs.ts';
+import { type Answers, api, verdictLines } from './surveys.ts';
 
 const linkOn = (node: string, downstream = ':shop:events') => `/\0federation: events -> rabbit@${node}${downstream}`;
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.js';
-import { deprecatedFeatures } from '../../../src/checks/preflight/features.js';
-import { withPrefetchWays } from '../../../src/checks/preflight/global-prefetch.js';
-import type { Verdict } from '../../../src/checks/preflight/verdict.js';
-import { commandToType } from '../../../src/text/advice.js';
-import { type Facts, member, survey, upgradeTo } from './surveys.js';
+import { withSettingsFile } from '../../../src/checks/preflight/advised-settings.ts';
+import { deprecatedFeatures } from '../../../src/checks/preflight/features.ts';
+import { withPrefetchWays } from '../../../src/checks/preflight/global-prefetch.ts';
+import type { Verdict } from '../../../src/checks/preflight/verdict.ts';
+import { commandToType } from '../../../src/text/advice.ts';
+import { type Facts, member, survey, upgradeTo } from './surveys.ts';
 
 const connected = {
   consumers: [{ queue: { name: 'celery', vhost: 'tasks' }, channel_details: { name: 'c' } }],

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.js';
-import { fakeApi } from '../../commands/fakes.js';
+import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.ts';
+import { fakeApi } from '../../commands/fakes.ts';
 
 /** The settings of the joining node name the default user `seed`. */
 async function judge(users: readonly string[], vhosts: readonly string[]) {

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { JoiningNode, MachineView } from '../../../src/checks/survey/joining-and-leaving.js';
-import type { Survey } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { Unavailable } from '../../../src/errors.js';
-import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
-import { restart } from './surveys.js';
+import { joiningNodeChecks } from '../../../src/checks/preflight/joining-node.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { JoiningNode, MachineView } from '../../../src/checks/survey/joining-and-leaving.ts';
+import type { Survey } from '../../../src/checks/survey/survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import type { BrokerProbe } from '../../../src/machines/broker/broker-service.ts';
+import { restart } from './surveys.ts';
 
 const member = (name: string) => ({ name, node: { host: { name: name.split('@')[1] } } }) as Member;
 const probe: BrokerProbe = { service: 'active', instance: 'i', startedAt: 1, processes: 1, registered: true };

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { leavingNodeChecks } from '../../../src/checks/preflight/leaving-node.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { LeavingNode } from '../../../src/checks/survey/joining-and-leaving.js';
-import type { QueueCopies } from '../../../src/checks/survey/queue-copies.js';
-import type { Survey } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { Unavailable } from '../../../src/errors.js';
-import { restart } from './surveys.js';
+import { leavingNodeChecks } from '../../../src/checks/preflight/leaving-node.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { LeavingNode } from '../../../src/checks/survey/joining-and-leaving.ts';
+import type { QueueCopies } from '../../../src/checks/survey/queue-copies.ts';
+import type { Survey } from '../../../src/checks/survey/survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { restart } from './surveys.ts';
 
 const mq4 = 'rabbit@mq4';
 const copies = (name: string, type: string, members: readonly string[], online = members): QueueCopies => ({

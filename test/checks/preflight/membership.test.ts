@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { shape } from '../../../src/checks/preflight/capacity.js';
-import { membership } from '../../../src/checks/preflight/cluster-health.js';
-import { Unavailable } from '../../../src/errors.js';
-import { type Facts, member, problem, restart, survey, verdictLines } from './surveys.js';
+import { shape } from '../../../src/checks/preflight/capacity.ts';
+import { membership } from '../../../src/checks/preflight/cluster-health.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { type Facts, member, problem, restart, survey, verdictLines } from './surveys.ts';
 
 const names = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 const seen = (name: string, more: object = {}) => ({

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { metadataFiles } from '../../../src/checks/preflight/metadata-files.js';
-import { stopChecks } from '../../../src/checks/preflight/stop-and-start.js';
-import { restartChecks } from '../../../src/operations/rolling-restart/checks.js';
-import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
-import { allAtOnceChecks } from '../../../src/operations/upgrade-all-at-once/checks.js';
-import { type Facts, member, restart, survey, verdictLines } from './surveys.js';
+import { metadataFiles } from '../../../src/checks/preflight/metadata-files.ts';
+import { stopChecks } from '../../../src/checks/preflight/stop-and-start.ts';
+import { restartChecks } from '../../../src/operations/rolling-restart/checks.ts';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.ts';
+import { allAtOnceChecks } from '../../../src/operations/upgrade-all-at-once/checks.ts';
+import { type Facts, member, restart, survey, verdictLines } from './surveys.ts';
 
 const probe = { service: 'active', instance: 'a', startedAt: 1, processes: 1, registered: true } as const;
 const deleted: Facts = { probe: { ...probe, metadataFiles: 'deleted' } };

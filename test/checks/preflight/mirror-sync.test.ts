@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Queue } from '../../../src/api/queues.js';
-import { mirrorSync } from '../../../src/checks/preflight/cluster-health.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { restart, three, verdictLines } from './surveys.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { mirrorSync } from '../../../src/checks/preflight/cluster-health.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { restart, three, verdictLines } from './surveys.ts';
 
 const everywhere = {
   ...{ vhost: '/', type: 'classic', node: 'rabbit@mq1', slave_nodes: ['rabbit@mq2', 'rabbit@mq3'], messages: 9 },

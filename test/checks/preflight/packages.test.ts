@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { packages } from '../../../src/checks/preflight/versions.js';
-import { CheckFailed, DataError } from '../../../src/errors.js';
-import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { packages } from '../../../src/checks/preflight/versions.ts';
+import { CheckFailed, DataError } from '../../../src/errors.ts';
+import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const options = upgradeTo('4.0.9');
 const installed = { version: '4.0.5-1', rabbitmq: '4.0.5', installedAt: 50, held: true, packages: [] };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { partitionHandling } from '../../../src/checks/preflight/settings.js';
-import { member, restart, survey, verdictLines } from './surveys.js';
+import { partitionHandling } from '../../../src/checks/preflight/settings.ts';
+import { member, restart, survey, verdictLines } from './surveys.ts';
 
 const files = (conf: string, terms = '') => ({
   files: { 'rabbitmq.conf': conf, 'advanced.config': terms, enabled_plugins: '[rabbitmq_management].' },

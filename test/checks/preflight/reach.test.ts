@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { reach, withoutSsh } from '../../../src/checks/preflight/reach.js';
-import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.js';
-import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { reach, withoutSsh } from '../../../src/checks/preflight/reach.ts';
+import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.ts';
+import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const options = upgradeTo('4.0.9');
 const found = async (facts: ReturnType<typeof survey>, asked = options) => verdictLines(await reach(facts, asked));

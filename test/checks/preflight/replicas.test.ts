@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { mirrors, quorum } from '../../../src/checks/preflight/cluster-health.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { Unavailable } from '../../../src/errors.js';
-import { failedCheck, member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { mirrors, quorum } from '../../../src/checks/preflight/cluster-health.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { failedCheck, member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const critical = 'health/checks/node-is-quorum-critical';
 const unsynchronised = 'health/checks/node-is-mirror-sync-critical';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { config, nodeCleanup, ramNodes } from '../../../src/checks/preflight/settings.js';
-import { NotPermitted } from '../../../src/errors.js';
-import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { config, nodeCleanup, ramNodes } from '../../../src/checks/preflight/settings.ts';
+import { NotPermitted } from '../../../src/errors.ts';
+import { member, problem, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 const files = (conf: string, terms = '', plugins = '[rabbitmq_management].') => ({
   files: { 'rabbitmq.conf': conf, 'advanced.config': terms, enabled_plugins: plugins },

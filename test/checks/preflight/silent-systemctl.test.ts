@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { brokerFindings } from '../../../src/checks/preflight/reach.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
+import { brokerFindings } from '../../../src/checks/preflight/reach.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
 
 const systemctlFailure = 'systemctl does not answer on mq1: No bus';
 

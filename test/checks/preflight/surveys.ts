@@ -1,12 +1,12 @@
-import { ApiRefused } from '../../../src/api/errors.js';
-import type { ManagementApi } from '../../../src/api/management-api.js';
-import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.js';
-import type { MemberSurvey, MemberTopic, Survey } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { CheckFailed, type CliError, NotFound } from '../../../src/errors.js';
-import { withTool } from '../../cluster/with-tool.js';
-import { itemsByRequest } from '../../helpers/items-by-request.js';
+import { ApiRefused } from '../../../src/api/errors.ts';
+import type { ManagementApi } from '../../../src/api/management-api.ts';
+import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.ts';
+import type { MemberSurvey, MemberTopic, Survey } from '../../../src/checks/survey/survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { CheckFailed, type CliError, NotFound } from '../../../src/errors.ts';
+import { withTool } from '../../cluster/with-tool.ts';
+import { itemsByRequest } from '../../helpers/items-by-request.ts';
 
 export const upgradeTo = (target: string, more: Partial<RunOptions> = {}): RunOptions => ({
   ...{ kind: 'upgrade', target, soak: 0, parallelStage: 5, timeouts: {}, packages: 'auto', hold: false },

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { temporaryQueues } from '../../../src/checks/preflight/temporary-queues.js';
-import { restart, three } from './surveys.js';
+import { temporaryQueues } from '../../../src/checks/preflight/temporary-queues.ts';
+import { restart, three } from './surveys.ts';
 
 test('names the queues that end with their clients, durable or not', async () => {
   const queues = [

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import { path, versions } from '../../../src/checks/preflight/versions.js';
-import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.js';
+import { path, versions } from '../../../src/checks/preflight/versions.ts';
+import { member, restart, survey, three, upgradeTo, verdictLines } from './surveys.ts';
 
 // The tables know no untested series at present.
-vi.mock('../../../src/versions/upgrade-path.js', async (original) => ({
+vi.mock('../../../src/versions/upgrade-path.ts', async (original) => ({
   ...(await original<object>()),
   isUntestedHop: (from: string, to: string) => from.startsWith('4.3.') && to.startsWith('4.4.'),
 }));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { healthOf } from '../clusters.js';
+import { healthOf } from '../clusters.ts';
 
 const lease = { 'x-expires': 15_000 };
 const delay = { name: 'delay', vhost: 'shop', type: 'quorum', state: 'running', node: 'n', messages: 3, consumers: 0 };

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { temporaryPrefix } from '../../../src/cluster/stored-runs/migration-objects.js';
-import { TimedOut } from '../../../src/errors.js';
-import { loginsIn } from '../../../src/health/name-clients.js';
-import { movePrefix } from '../../../src/operations/move-messages/move-run.js';
-import { measuringPrefix } from '../../../src/runs/migration/plan/speed.js';
-import { topClientsText } from '../../../src/status/clients.js';
-import type { Answers } from '../../commands/fakes.js';
-import { findingLines, healthOf, row, three, usualLimits } from '../clusters.js';
+import { temporaryPrefix } from '../../../src/cluster/stored-runs/migration-objects.ts';
+import { TimedOut } from '../../../src/errors.ts';
+import { loginsIn } from '../../../src/health/name-clients.ts';
+import { movePrefix } from '../../../src/operations/move-messages/move-run.ts';
+import { measuringPrefix } from '../../../src/runs/migration/plan/speed.ts';
+import { topClientsText } from '../../../src/status/clients.ts';
+import type { Answers } from '../../commands/fakes.ts';
+import { findingLines, healthOf, row, three, usualLimits } from '../clusters.ts';
 
 const warnAbove = (check: string, warning: number) => ({ ...usualLimits, [check]: { warning, critical: undefined } });
 const rates = (all: Record<string, number>) =>

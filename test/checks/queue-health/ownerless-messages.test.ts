@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { judgeOwnerless } from '../../../src/checks/queue-health/ownerless-messages.js';
-import { fakeApi } from '../../commands/fakes.js';
+import { judgeOwnerless } from '../../../src/checks/queue-health/ownerless-messages.ts';
+import { fakeApi } from '../../commands/fakes.ts';
 
 const channel = (name: string, held: number, more: object = {}) => ({
   ...{ name, vhost: 'shop', consumer_count: 1, messages_unacknowledged: held },

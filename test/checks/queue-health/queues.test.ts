@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ApiUnavailable } from '../../../src/api/errors.js';
-import { NotPermitted } from '../../../src/errors.js';
-import { findingJson } from '../../../src/health/report.js';
-import { downRow, failed, findingLines, healthOf, row, three } from '../clusters.js';
+import { ApiUnavailable } from '../../../src/api/errors.ts';
+import { NotPermitted } from '../../../src/errors.ts';
+import { findingJson } from '../../../src/health/report.ts';
+import { downRow, failed, findingLines, healthOf, row, three } from '../clusters.ts';
 
 const queue = (name: string, more: object) => ({
   name,

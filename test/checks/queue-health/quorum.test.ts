@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import { checkNames } from '../../../src/checks/finding.js';
-import { downRow, failed, findingLines, healthOf, row, three } from '../clusters.js';
+import { checkNames } from '../../../src/checks/finding.ts';
+import { downRow, failed, findingLines, healthOf, row, three } from '../clusters.ts';
 
 const skip = checkNames.filter((name) => name !== 'quorum' && name !== 'inventory');
 const queues = [{ name: 'orders', vhost: '/', type: 'quorum', members: three, online: three }];

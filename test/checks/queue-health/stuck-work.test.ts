@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { TimedOut } from '../../../src/errors.js';
-import type { HealthOptions } from '../../../src/health/take-health.js';
-import type { Answers } from '../../commands/fakes.js';
-import { healthOf, paged, usualLimits } from '../clusters.js';
+import { TimedOut } from '../../../src/errors.ts';
+import type { HealthOptions } from '../../../src/health/take-health.ts';
+import type { Answers } from '../../commands/fakes.ts';
+import { healthOf, paged, usualLimits } from '../clusters.ts';
 
 /** A minute of samples, from a function of their number. The server lists the newest first. */
 const series = (valueAt: (step: number) => number) => ({

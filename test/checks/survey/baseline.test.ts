@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { type Baseline, takeBaseline } from '../../../src/checks/survey/baseline.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import { newProbeId } from '../../../src/cluster/probe-names.js';
-import { compareBaseline } from '../../../src/runs/steps/verify.js';
-import { api, member, verdictLines } from '../preflight/surveys.js';
+import { type Baseline, takeBaseline } from '../../../src/checks/survey/baseline.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import { newProbeId } from '../../../src/cluster/probe-names.ts';
+import { compareBaseline } from '../../../src/runs/steps/verify.ts';
+import { api, member, verdictLines } from '../preflight/surveys.ts';
 
 const durable = { durable: true, auto_delete: false, exclusive: false, type: 'classic', state: 'running' };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { chooseErlang, type ErlangRequest } from '../../../src/checks/survey/erlang-choice.js';
-import { CheckFailed, Unavailable } from '../../../src/errors.js';
-import { erlangIn } from '../../../src/machines/packages/erlang-packages.js';
+import { chooseErlang, type ErlangRequest } from '../../../src/checks/survey/erlang-choice.ts';
+import { CheckFailed, Unavailable } from '../../../src/errors.ts';
+import { erlangIn } from '../../../src/machines/packages/erlang-packages.ts';
 
 const parts = (erlang: string) => ['erlang-base', 'erlang-ssl'].map((name) => ({ name, version: `1:${erlang}-1` }));
 const added = (erlang: string) => parts(erlang).map(({ name, version }) => ({ name, from: undefined, to: version }));

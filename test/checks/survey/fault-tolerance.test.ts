@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { redundancy } from '../../../src/checks/preflight/cluster-health.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
+import { redundancy } from '../../../src/checks/preflight/cluster-health.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
 import {
   computeFaultTolerance,
   type MembershipChange,
   type QueueCopies,
-} from '../../../src/checks/survey/queue-copies.js';
-import type { Survey } from '../../../src/checks/survey/survey.js';
-import { afterwardsText } from '../../../src/runs/progress/membership-text.js';
-import { restart } from '../preflight/surveys.js';
+} from '../../../src/checks/survey/queue-copies.ts';
+import type { Survey } from '../../../src/checks/survey/survey.ts';
+import { afterwardsText } from '../../../src/runs/progress/membership-text.ts';
+import { restart } from '../preflight/surveys.ts';
 
 const three = ['a', 'b', 'c'];
 const queue = (type: string, members: string, online = members): QueueCopies => ({

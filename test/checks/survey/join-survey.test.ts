@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { createServer, type Server } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { inspectMachine } from '../../../src/checks/survey/joining-and-leaving.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
+import { inspectMachine } from '../../../src/checks/survey/joining-and-leaving.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
 
 let server: Server;
 let port = 0;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { surveyLeavingNode } from '../../../src/checks/survey/joining-and-leaving.js';
-import { Unavailable } from '../../../src/errors.js';
+import { surveyLeavingNode } from '../../../src/checks/survey/joining-and-leaving.ts';
+import { Unavailable } from '../../../src/errors.ts';
 
 const refuse = () => {
   throw new Unavailable('no queue listing');

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
+import { machineFacts } from '../../../src/checks/survey/take-survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-facts-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));

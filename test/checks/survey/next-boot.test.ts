@@ -1,13 +1,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { nextBootFiles, readSettingsOnNode, withFile } from '../../../src/checks/survey/next-boot.js';
-import { type MemberSurvey, needsMajority, type Survey } from '../../../src/checks/survey/survey.js';
-import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { permitOf, settingsOf } from '../../../src/versions/config-settings.js';
-import { describeUnless, noRoot } from '../../helpers/skipping.js';
-import { BrokerHome } from '../../operations/broker-home.js';
+import { nextBootFiles, readSettingsOnNode, withFile } from '../../../src/checks/survey/next-boot.ts';
+import { type MemberSurvey, needsMajority, type Survey } from '../../../src/checks/survey/survey.ts';
+import { machineFacts } from '../../../src/checks/survey/take-survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { permitOf, settingsOf } from '../../../src/versions/config-settings.ts';
+import { describeUnless, noRoot } from '../../helpers/skipping.ts';
+import { BrokerHome } from '../../operations/broker-home.ts';
 
 describeUnless(noRoot, 'the files of the next boot', () => {
   let machine: BrokerHome;

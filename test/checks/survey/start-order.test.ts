@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { type StoppedNode, startOrder } from '../../../src/checks/survey/start-order.js';
-import { parseStopRecord, readStoppedMachine, type StopRecord } from '../../../src/checks/survey/stopped-machine.js';
-import { member } from '../preflight/surveys.js';
+import { type StoppedNode, startOrder } from '../../../src/checks/survey/start-order.ts';
+import { parseStopRecord, readStoppedMachine, type StopRecord } from '../../../src/checks/survey/stopped-machine.ts';
+import { member } from '../preflight/surveys.ts';
 
 const [mq1, mq2, mq3] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'] as const;
 const record: StopRecord = {

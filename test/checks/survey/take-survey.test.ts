@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { takeSurvey } from '../../../src/checks/survey/take-survey.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../../src/errors.js';
-import { type Answers, api, restart, upgradeTo } from '../preflight/surveys.js';
+import { takeSurvey } from '../../../src/checks/survey/take-survey.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { CheckFailed, DataError, NotFound, NotPermitted, Unavailable } from '../../../src/errors.ts';
+import { type Answers, api, restart, upgradeTo } from '../preflight/surveys.ts';
 
 const mark = '\u0001rabbitctl\u0001\n';
 const settings = `main ${btoa('/e/rabbitmq')}\nfile:${btoa('/e/rabbitmq.conf')} ${btoa('log.console = true')}\n`;

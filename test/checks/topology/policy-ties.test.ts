@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { findPolicyTies, markPolicies } from '../../../src/checks/topology/policy-ties.js';
-import { NotPermitted } from '../../../src/errors.js';
-import { noteJson } from '../../../src/health/report.js';
-import { fakeApi, type Seen } from '../../commands/fakes.js';
+import { findPolicyTies, markPolicies } from '../../../src/checks/topology/policy-ties.ts';
+import { NotPermitted } from '../../../src/errors.ts';
+import { noteJson } from '../../../src/health/report.ts';
+import { fakeApi, type Seen } from '../../commands/fakes.ts';
 
 const policy = (name: string, more: object = {}) => ({
   ...{ vhost: '/', name, pattern: '^a', 'apply-to': 'all', priority: 0, definition: { 'max-length': 1 } },

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { findUnconfirmedPublishers } from '../../../src/checks/upgrade/unconfirmed-publishers.js';
-import { CheckFailed } from '../../../src/errors.js';
-import { fakeApi } from '../../commands/fakes.js';
+import { findUnconfirmedPublishers } from '../../../src/checks/upgrade/unconfirmed-publishers.ts';
+import { CheckFailed } from '../../../src/errors.ts';
+import { fakeApi } from '../../commands/fakes.ts';
 
 /** Two minutes of samples, newest first. */
 const stats = (total: (step: number) => number) => ({

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { until } from '../../lab/until.js';
-import { type Broker, broker, refuse } from '../broker.js';
-import { nodeTool, type OwnTool } from '../own-tool.js';
-import { type Ran, run, World, type WorldOptions } from '../world.js';
+import { until } from '../../lab/until.ts';
+import { type Broker, broker, refuse } from '../broker.ts';
+import { nodeTool, type OwnTool } from '../own-tool.ts';
+import { type Ran, run, World, type WorldOptions } from '../world.ts';
 
 let node: Broker;
 let tool: OwnTool;

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { formatterNames } from '../../../src/format/formatter.js';
-import { type Broker, broker, refuse } from '../broker.js';
-import { nodeTool, type OwnTool } from '../own-tool.js';
-import { type Ran, run, type WorldOptions } from '../world.js';
+import { formatterNames } from '../../../src/format/formatter.ts';
+import { type Broker, broker, refuse } from '../broker.ts';
+import { nodeTool, type OwnTool } from '../own-tool.ts';
+import { type Ran, run, type WorldOptions } from '../world.ts';
 
 let node: Broker;
 let tool: OwnTool;

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { throwIfNodeDown } from '../../../src/cli/fallback/node-tool-failover.js';
-import type { PassThroughResult, Sink } from '../../../src/format/result.js';
+import { throwIfNodeDown } from '../../../src/cli/fallback/node-tool-failover.ts';
+import type { PassThroughResult, Sink } from '../../../src/format/result.ts';
 
 const passed = (start: (sink: Sink) => Promise<number>): PassThroughResult => ({ kind: 'passed', start });
 

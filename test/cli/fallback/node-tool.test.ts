@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { explainMissingCommand } from '../../../src/cli/fallback/node-tool.js';
-import type { Node } from '../../../src/cluster/cluster.js';
-import { Unavailable } from '../../../src/errors.js';
-import { nodeTool } from '../own-tool.js';
-import { run } from '../world.js';
+import { explainMissingCommand } from '../../../src/cli/fallback/node-tool.ts';
+import type { Node } from '../../../src/cluster/cluster.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { nodeTool } from '../own-tool.ts';
+import { run } from '../world.ts';
 
 const node = (version: () => Promise<unknown>) => ({ name: 'rabbit@mq1', version }) as Node;
 const on = (rabbitmq: string) => node(async () => ({ rabbitmq, erlang: '27' }));

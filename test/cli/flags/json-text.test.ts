@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { jsonText } from '../../../src/cli/flags/input.js';
-import { DataError } from '../../../src/errors.js';
+import { jsonText } from '../../../src/cli/flags/input.ts';
+import { DataError } from '../../../src/errors.ts';
 
 it.each(['{"max-length":10000}', '[]', ' 1 ', '"é☃"', 'null'])('%s is kept as it was typed, and parsed', (typed) => {
   const document = jsonText(typed, 'definition');

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { applyListOptions, parseFilter, parseLimit } from '../../../src/cli/flags/list.js';
-import { UsageError } from '../../../src/errors.js';
-import { Atom, Float } from '../../../src/format/erlang/term.js';
-import { nothing, type Result, type Row, type Rows } from '../../../src/format/result.js';
-import { type Broker, broker } from '../broker.js';
-import { run } from '../world.js';
+import { applyListOptions, parseFilter, parseLimit } from '../../../src/cli/flags/list.ts';
+import { UsageError } from '../../../src/errors.ts';
+import { Atom, Float } from '../../../src/format/erlang/term.ts';
+import { nothing, type Result, type Row, type Rows } from '../../../src/format/result.ts';
+import { type Broker, broker } from '../broker.ts';
+import { run } from '../world.ts';
 
 const rows: readonly Row[] = [
   ['b', 20, new Atom('running')],

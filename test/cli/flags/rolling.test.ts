@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { parseInput } from '../../../src/cli/parsing/parse.js';
-import RollingUpgrade from '../../../src/commands/rolling-upgrade.js';
-import { UsageError } from '../../../src/errors.js';
+import { parseInput } from '../../../src/cli/parsing/parse.ts';
+import RollingUpgrade from '../../../src/commands/rolling-upgrade.ts';
+import { UsageError } from '../../../src/errors.ts';
 
 const parse = (word: string) => parseInput(RollingUpgrade, 'rolling-upgrade', [word]);
 const parsed = async (word: string, name: string) => (await parse(`--${name}=${word}`)).flags[name];

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { splitCommandLine } from '../../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../../src/cli/parsing/parse.js';
-import { programArgv } from '../../helpers/program.js';
-import { seeded, textOf } from '../../helpers/properties.js';
-import { broker } from '../broker.js';
-import { run, table } from '../world.js';
+import { splitCommandLine } from '../../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../../src/cli/parsing/parse.ts';
+import { programArgv } from '../../helpers/program.ts';
+import { seeded, textOf } from '../../helpers/properties.ts';
+import { broker } from '../broker.ts';
+import { run, table } from '../world.ts';
 
 async function parse(words: string | readonly string[]) {
   const { name = '', argv } = splitCommandLine(typeof words === 'string' ? words.split(' ') : words, table);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { translateSynonym } from '../../../src/cli/parsing/command-synonyms.js';
-import { run, table } from '../world.js';
+import { translateSynonym } from '../../../src/cli/parsing/command-synonyms.ts';
+import { run, table } from '../world.ts';
 
 describe.each([
   [

@@ -1,13 +1,13 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { allFlags, ownFlags } from '../../../src/cli/declaration/command-syntax.js';
-import { globalFlags } from '../../../src/cli/flags/global.js';
-import type { Flag } from '../../../src/cli/flags/input.js';
-import { splitCommandLine } from '../../../src/cli/parsing/bridge.js';
-import { parseInput } from '../../../src/cli/parsing/parse.js';
-import type { CliError } from '../../../src/errors.js';
-import { commands, definitionOf } from '../../surface/snapshot.js';
-import { broker } from '../broker.js';
-import { run, table } from '../world.js';
+import { allFlags, ownFlags } from '../../../src/cli/declaration/command-syntax.ts';
+import { globalFlags } from '../../../src/cli/flags/global.ts';
+import type { Flag } from '../../../src/cli/flags/input.ts';
+import { splitCommandLine } from '../../../src/cli/parsing/bridge.ts';
+import { parseInput } from '../../../src/cli/parsing/parse.ts';
+import type { CliError } from '../../../src/errors.ts';
+import { commands, definitionOf } from '../../surface/snapshot.ts';
+import { broker } from '../broker.ts';
+import { run, table } from '../world.ts';
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -10,10 +10,10 @@ import {
   text,
   verbatim,
   vhost,
-} from '../../../src/cli/flags/input.js';
-import { type ParsedInput, parseInput } from '../../../src/cli/parsing/parse.js';
-import { UsageError } from '../../../src/errors.js';
-import { sampleCommand } from '../sample-command.js';
+} from '../../../src/cli/flags/input.ts';
+import { type ParsedInput, parseInput } from '../../../src/cli/parsing/parse.ts';
+import { UsageError } from '../../../src/errors.ts';
+import { sampleCommand } from '../sample-command.ts';
 
 const definition = sampleCommand({
   section: 'policies',

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { buildOnNodeArgv, mayBePluginCommand } from '../../../src/cli/parsing/unknown-command.js';
-import { editDistance } from '../../../src/text/nearest.js';
-import { run, table } from '../world.js';
+import { buildOnNodeArgv, mayBePluginCommand } from '../../../src/cli/parsing/unknown-command.ts';
+import { editDistance } from '../../../src/text/nearest.ts';
+import { run, table } from '../world.ts';
 
 const asked = (line: string, env = {}) => {
   const words = line.split(' ');

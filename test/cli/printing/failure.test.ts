@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { LoginRefused, TagNeeded } from '../../../src/api/errors.js';
-import { reportFailure, withRequiredTag } from '../../../src/cli/printing/failure.js';
-import { UsageError } from '../../../src/errors.js';
-import { definitionOf } from '../../surface/snapshot.js';
+import { LoginRefused, TagNeeded } from '../../../src/api/errors.ts';
+import { reportFailure, withRequiredTag } from '../../../src/cli/printing/failure.ts';
+import { UsageError } from '../../../src/errors.ts';
+import { definitionOf } from '../../surface/snapshot.ts';
 
 const refused = (tag: string, username?: string) => new TagNeeded('not so', { tag, username });
 

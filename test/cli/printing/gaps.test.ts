@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { Gaps } from '../../../src/cli/printing/gaps.js';
-import { NotFound, NotPermitted, TimedOut, Unavailable } from '../../../src/errors.js';
-import { broker } from '../broker.js';
-import { run } from '../world.js';
+import { Gaps } from '../../../src/cli/printing/gaps.ts';
+import { NotFound, NotPermitted, TimedOut, Unavailable } from '../../../src/errors.ts';
+import { broker } from '../broker.ts';
+import { run } from '../world.ts';
 
 const hidden = new NotPermitted('shop is hidden', { hint: 'Grant access.' });
 const unreachable = new Unavailable('mq3 is missing', { hint: 'Start it.' });

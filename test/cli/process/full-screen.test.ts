@@ -1,8 +1,8 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
-import type { CliProcess } from '../../../src/cli/process/process.js';
-import { Terminal } from '../../../src/cli/process/terminal.js';
-import { UsageError } from '../../../src/errors.js';
+import type { CliProcess } from '../../../src/cli/process/process.ts';
+import { Terminal } from '../../../src/cli/process/terminal.ts';
+import { UsageError } from '../../../src/errors.ts';
 
 const taken = '\x1b[?1049h\x1b[?25l\x1b[?7l';
 const givenBack = '\x1b[?7h\x1b[?25h\x1b[?1049l';

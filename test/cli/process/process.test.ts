@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { programArgv } from '../../helpers/program.js';
-import { record } from '../../watch/records.js';
-import { broker } from '../broker.js';
-import { builtTool } from '../built-tool.js';
-import { ended, runTool, start, startTool } from '../run-tool.js';
+import { programArgv } from '../../helpers/program.ts';
+import { record } from '../../watch/records.ts';
+import { broker } from '../broker.ts';
+import { builtTool } from '../built-tool.ts';
+import { ended, runTool, start, startTool } from '../run-tool.ts';
 
 let tool = '';
 beforeAll(async () => {

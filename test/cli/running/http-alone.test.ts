@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { answerOverHttpAlone } from '../../../src/cli/running/http-alone.js';
-import { NotOverHttp, NotPermitted, Unavailable } from '../../../src/errors.js';
+import { answerOverHttpAlone } from '../../../src/cli/running/http-alone.ts';
+import { NotOverHttp, NotPermitted, Unavailable } from '../../../src/errors.ts';
 
-vi.mock('../../../src/cli/connecting/invocation.js', () => ({ instanceWith: () => ({}) }));
+vi.mock('../../../src/cli/connecting/invocation.ts', () => ({ instanceWith: () => ({}) }));
 
 const failure = new Unavailable('needs the node tool', { cause: new NotPermitted('refused the login') });
 

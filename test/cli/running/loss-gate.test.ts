@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { invokedTool } from '../../../src/cli/process/program.js';
-import { type Answer, broker } from '../broker.js';
-import { nodeTool } from '../own-tool.js';
-import { run, World } from '../world.js';
+import { invokedTool } from '../../../src/cli/process/program.ts';
+import { type Answer, broker } from '../broker.ts';
+import { nodeTool } from '../own-tool.ts';
+import { run, World } from '../world.ts';
 
-vi.mock('../../../src/cli/process/program.js', async (original) => ({
+vi.mock('../../../src/cli/process/program.ts', async (original) => ({
   ...(await original<object>()),
   invokedTool: vi.fn(),
 }));

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { broker } from '../broker.js';
-import { nodeTool } from '../own-tool.js';
-import { run } from '../world.js';
+import { broker } from '../broker.ts';
+import { nodeTool } from '../own-tool.ts';
+import { run } from '../world.ts';
 
 /** Runs a command against a broker that lacks most routes, and a node tool that refuses its arguments. */
 async function on(version: string, line: string, stderr = '') {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { parseConfig } from '../../../src/config/config-parser.js';
-import { convertRabbitmqadminConf, importRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.js';
-import { DataError } from '../../../src/errors.js';
+import { parseConfig } from '../../../src/config/config-parser.ts';
+import { convertRabbitmqadminConf, importRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.ts';
+import { DataError } from '../../../src/errors.ts';
 
 const v1 = `# rabbitmqadmin.conf.example START
 [DEFAULT]

@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseConfig } from '../../../src/config/config-parser.js';
-import { convertRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.js';
-import { resolveSettings } from '../../../src/config/settings.js';
-import { DataError } from '../../../src/errors.js';
-import { between, seeded } from '../../helpers/properties.js';
+import { parseConfig } from '../../../src/config/config-parser.ts';
+import { convertRabbitmqadminConf } from '../../../src/config/rabbitmqadmin/convert.ts';
+import { resolveSettings } from '../../../src/config/settings.ts';
+import { DataError } from '../../../src/errors.ts';
+import { between, seeded } from '../../helpers/properties.ts';
 
 const convert = (lines: string) => convertRabbitmqadminConf(`[default]\n${lines}\n`, 'a.conf');
 

@@ -1,5 +1,5 @@
-import { file } from './config-files.js';
-import { settingsOf } from './resolved.js';
+import { file } from './config-files.ts';
+import { settingsOf } from './resolved.ts';
 
 settingsOf('the API address and the user', {
   '--url alone: the node that answers there': {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { file, twoCalledMq1, withoutDefault } from './config-files.js';
-import { settingsOf } from './resolved.js';
+import { file, twoCalledMq1, withoutDefault } from './config-files.ts';
+import { settingsOf } from './resolved.ts';
 
 settingsOf('clusters of the config file', {
   '--cluster prod': {

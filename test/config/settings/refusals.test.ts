@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Environment, SettingsFlags } from '../../../src/config/settings.js';
-import { type CliError, ConfigError, DataError, UsageError } from '../../../src/errors.js';
-import { file, twoCalledMq1 } from './config-files.js';
-import { resolved } from './resolved.js';
+import type { Environment, SettingsFlags } from '../../../src/config/settings.ts';
+import { type CliError, ConfigError, DataError, UsageError } from '../../../src/errors.ts';
+import { file, twoCalledMq1 } from './config-files.ts';
+import { resolved } from './resolved.ts';
 
 interface Refusal {
   readonly file?: string;

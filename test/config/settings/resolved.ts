@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { parseConfig } from '../../../src/config/config-parser.js';
-import type { PasswordSource } from '../../../src/config/layer.js';
-import { type Environment, resolveSettings, type Settings, type SettingsFlags } from '../../../src/config/settings.js';
+import { parseConfig } from '../../../src/config/config-parser.ts';
+import type { PasswordSource } from '../../../src/config/layer.ts';
+import { type Environment, resolveSettings, type Settings, type SettingsFlags } from '../../../src/config/settings.ts';
 
 export interface Row {
   readonly flags?: SettingsFlags;

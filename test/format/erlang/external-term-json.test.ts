@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { externalTermJson } from '../../../src/format/erlang/external-term-json.js';
+import { externalTermJson } from '../../../src/format/erlang/external-term-json.ts';
 
 test.each([
   [100, 'Latin-1', '83640004636166e9'],

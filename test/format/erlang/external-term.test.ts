@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { decodeTerm, encodeTerm } from '../../../src/format/erlang/external-term.js';
-import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../../src/format/erlang/term.js';
+import { decodeTerm, encodeTerm } from '../../../src/format/erlang/external-term.ts';
+import { Atom, Dictionary, Float, ImproperList, type Term, Tuple } from '../../../src/format/erlang/term.ts';
 
 /** As term_to_binary of OTP 27 writes them. */
 const written: readonly (readonly [string, Term, string])[] = [

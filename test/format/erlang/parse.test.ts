@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { DataError } from '../../../src/errors.js';
-import { parseErlang } from '../../../src/format/erlang/parse.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/erlang/term.js';
+import { DataError } from '../../../src/errors.ts';
+import { parseErlang } from '../../../src/format/erlang/parse.ts';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/erlang/term.ts';
 
 describe('what Erlang prints', () => {
   test.each<[string, Term]>([

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { parseErlang } from '../../../src/format/erlang/parse.js';
-import { printErlang, printErlangLine } from '../../../src/format/erlang/print.js';
+import { parseErlang } from '../../../src/format/erlang/parse.ts';
+import { printErlang, printErlangLine } from '../../../src/format/erlang/print.ts';
 import {
   AmqpTable,
   Atom,
@@ -11,7 +11,7 @@ import {
   Opaque,
   type Term,
   Tuple,
-} from '../../../src/format/erlang/term.js';
+} from '../../../src/format/erlang/term.ts';
 
 interface Pair {
   readonly term: string;

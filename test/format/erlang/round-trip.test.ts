@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { parseErlang } from '../../../src/format/erlang/parse.js';
-import { printErlang, printErlangLine } from '../../../src/format/erlang/print.js';
-import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/erlang/term.js';
-import { between, seeded, textOf } from '../../helpers/properties.js';
+import { parseErlang } from '../../../src/format/erlang/parse.ts';
+import { printErlang, printErlangLine } from '../../../src/format/erlang/print.ts';
+import { Atom, Dictionary, Float, ImproperList, Opaque, type Term, Tuple } from '../../../src/format/erlang/term.ts';
+import { between, seeded, textOf } from '../../helpers/properties.ts';
 
 const boolean = fc.boolean();
 const number = fc.oneof(

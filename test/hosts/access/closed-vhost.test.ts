@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { hasFeature } from '../../../src/versions/capabilities.js';
-import type { Finished } from '../../lab/child-process.js';
-import { withLab } from '../../lab/with-lab.js';
-import { type Tag, tags } from '../tagged-users.js';
-import { type ClosedVhost, prepareClosedVhost } from './closed-vhost.js';
-import { readingLines } from './reading-lines.js';
+import { hasFeature } from '../../../src/versions/capabilities.ts';
+import type { Finished } from '../../lab/child-process.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { type Tag, tags } from '../tagged-users.ts';
+import { type ClosedVhost, prepareClosedVhost } from './closed-vhost.ts';
+import { readingLines } from './reading-lines.ts';
 
 // Every reading command, as a user with each tag who has no permissions in the virtual host `sealed`. Each object there
 // has that word in its name, so the names in an answer show whether it is whole.

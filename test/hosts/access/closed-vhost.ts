@@ -1,16 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'amqplib';
-import { hasFeature } from '../../../src/versions/capabilities.js';
-import type { Finished } from '../../lab/child-process.js';
-import type { Lab } from '../../lab/lab.js';
-import { until } from '../../lab/until.js';
-import { blankFirstHost } from '../../parity/fixtures.js';
-import { canRunHere, runOurs, runOursHere } from '../../parity/ours.js';
-import { changePlugins } from '../../parity/plugins-of-host.js';
-import { asAdministrator } from '../as-administrator.js';
-import { Operator } from '../operator.js';
-import { type Tag, TaggedUsers } from '../tagged-users.js';
+import { hasFeature } from '../../../src/versions/capabilities.ts';
+import type { Finished } from '../../lab/child-process.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { until } from '../../lab/until.ts';
+import { blankFirstHost } from '../../parity/fixtures.ts';
+import { canRunHere, runOurs, runOursHere } from '../../parity/ours.ts';
+import { changePlugins } from '../../parity/plugins-of-host.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { Operator } from '../operator.ts';
+import { type Tag, TaggedUsers } from '../tagged-users.ts';
 
 /** A node with the virtual host `sealed`, which has an object of each kind and is closed to the user of each tag. */
 export interface ClosedVhost {

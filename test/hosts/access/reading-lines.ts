@@ -1,5 +1,5 @@
-import { hasCommand } from '../../../src/versions/command-versions.js';
-import { commands } from '../../surface/snapshot.js';
+import { hasCommand } from '../../../src/versions/command-versions.ts';
+import { commands } from '../../surface/snapshot.ts';
 
 /**
  * The lines of every command that reads over HTTP, from the command table: one for the virtual host `sealed`, and one

@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 import { type ChannelModel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { withLab } from '../../lab/with-lab.js';
-import { adviceFollower, health } from './follow.js';
+import { withLab } from '../../lab/with-lab.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('forky', 'messages that do not add up, and the warnings of the broker', (lab) => {
   const { run, follow, awaitText, expectGone } = adviceFollower(lab, { members: 1 });

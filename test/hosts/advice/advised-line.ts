@@ -1,4 +1,4 @@
-import { commandLinesIn } from '../../cli/example-words.js';
+import { commandLinesIn } from '../../cli/example-words.ts';
 
 /**
  * Returns the first command line that has these words and no other option or subcommand, from `rabbitctl` to the end of

@@ -1,12 +1,12 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import type { Channel } from 'amqplib';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { relaxedCheckSetting } from '../../../src/queues/quorum/redeclaration.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { consuming, startApplication } from '../../traffic/application.js';
-import { asAdministrator } from '../as-administrator.js';
-import { adviceFollower } from './follow.js';
+import { relaxedCheckSetting } from '../../../src/queues/quorum/redeclaration.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { consuming, startApplication } from '../../traffic/application.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('trixie', 'the advice about applications', (lab) => {
   const { run, addVhost, follow } = adviceFollower(lab, { members: 1 });

@@ -1,11 +1,11 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { packagesOf, presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { Watched } from '../processes.js';
-import { outputOf } from '../states.js';
-import { adviceFollower } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { packagesOf, presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { Watched } from '../processes.ts';
+import { outputOf } from '../states.ts';
+import { adviceFollower } from './follow.ts';
 
 /** Registers the exchange type of the delayed-message plugin, which no package of the lab has. */
 const delayedExchange = `cd /tmp

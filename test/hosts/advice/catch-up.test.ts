@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
-import { run as runHere, tryRun } from '../../lab/child-process.js';
-import { installMissing } from '../../lab/debian-packages.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { reportToStderr } from '../../lab/report.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { declareAndPublish } from '../../traffic/declare-again.js';
-import { Sessions } from '../../traffic/sessions.js';
-import { Watched } from '../processes.js';
-import { toolSays } from '../states.js';
-import { adviceFollower } from './follow.js';
+import { run as runHere, tryRun } from '../../lab/child-process.ts';
+import { installMissing } from '../../lab/debian-packages.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { reportToStderr } from '../../lab/report.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { declareAndPublish } from '../../traffic/declare-again.ts';
+import { Sessions } from '../../traffic/sessions.ts';
+import { Watched } from '../processes.ts';
+import { toolSays } from '../states.ts';
+import { adviceFollower } from './follow.ts';
 
 const backlog = 10_000;
 const queues = { orders: 'quorum', events: 'stream' };

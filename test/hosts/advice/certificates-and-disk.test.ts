@@ -1,13 +1,13 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { healthRunner } from '../health-asked.js';
-import { stopVhost } from '../health-faults.js';
-import { openToAll, speakTls } from '../management-port.js';
-import { Operator } from '../operator.js';
-import { ensureAlone, outputOf, toolSays } from '../states.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { healthRunner } from '../health-asked.ts';
+import { stopVhost } from '../health-faults.ts';
+import { openToAll, speakTls } from '../management-port.ts';
+import { Operator } from '../operator.ts';
+import { ensureAlone, outputOf, toolSays } from '../states.ts';
 
 const folder = '/var/lib/rabbitmq/served';
 const issue = (name: string, options: string) =>

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { countMessages } from '../../traffic/messages-kept.js';
-import { lineWithWords } from './advised-line.js';
-import { type IncidentScene, incidentScene, offeredOptions } from './incident-scene.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { countMessages } from '../../traffic/messages-kept.ts';
+import { lineWithWords } from './advised-line.ts';
+import { type IncidentScene, incidentScene, offeredOptions } from './incident-scene.ts';
 
 /** Adds the tests. Each repair is typed as `health` prints it, killed, and resumed. */
 export function disasters(lab: () => Lab, which: 'all' | 'a lost majority' = 'all'): void {

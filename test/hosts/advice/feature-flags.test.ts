@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { withLab } from '../../lab/with-lab.js';
-import { reportVersion } from '../health-faults.js';
-import { outputOf } from '../states.js';
-import { adviceFollower } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { reportVersion } from '../health-faults.ts';
+import { outputOf } from '../states.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('bookworm', 'the advice about feature flags that are off', (lab) => {
   const host = (index: number) => lab().hosts[index] as LabHost;

@@ -1,12 +1,12 @@
 import { appendFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { Operator } from '../operator.js';
-import { Watched } from '../processes.js';
-import { outputOf } from '../states.js';
-import { lineWithWords } from './advised-line.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { Operator } from '../operator.ts';
+import { Watched } from '../processes.ts';
+import { outputOf } from '../states.ts';
+import { lineWithWords } from './advised-line.ts';
 
 /** Words of one command line, such as `plugins enable --all-nodes`, or those of several lines that are typed in turn. */
 type Wanted = string | readonly string[];

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { Operator } from '../operator.js';
-import { ensureAlone, outputOf, toolSays } from '../states.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { Operator } from '../operator.ts';
+import { ensureAlone, outputOf, toolSays } from '../states.ts';
 
 const vhost = 'imported-policies';
 

@@ -1,19 +1,19 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { openCluster } from '../../../src/cluster/open.js';
-import { readConfig } from '../../../src/config/config-file.js';
-import { resolveSettings } from '../../../src/config/settings.js';
-import { collectFacts } from '../../../src/diagnosis/collect-facts.js';
-import { openPorts, rejectBetween } from '../../lab/firewall.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { reportToStderr } from '../../lab/report.js';
-import { until } from '../../lab/until.js';
-import { countMessages, publishAll } from '../../traffic/messages-kept.js';
-import { Operator } from '../operator.js';
-import { Watched } from '../processes.js';
-import { outputOf } from '../states.js';
-import { lineWithWords } from './advised-line.js';
+import { openCluster } from '../../../src/cluster/open.ts';
+import { readConfig } from '../../../src/config/config-file.ts';
+import { resolveSettings } from '../../../src/config/settings.ts';
+import { collectFacts } from '../../../src/diagnosis/collect-facts.ts';
+import { openPorts, rejectBetween } from '../../lab/firewall.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { reportToStderr } from '../../lab/report.ts';
+import { until } from '../../lab/until.ts';
+import { countMessages, publishAll } from '../../traffic/messages-kept.ts';
+import { Operator } from '../operator.ts';
+import { Watched } from '../processes.ts';
+import { outputOf } from '../states.ts';
+import { lineWithWords } from './advised-line.ts';
 
 export type IncidentScene = ReturnType<typeof incidentScene>;
 

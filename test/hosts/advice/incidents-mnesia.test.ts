@@ -1,7 +1,7 @@
 import { test } from 'vitest';
-import { withLab } from '../../lab/with-lab.js';
-import { incidentScene } from './incident-scene.js';
-import * as incidents from './incidents.js';
+import { withLab } from '../../lab/with-lab.ts';
+import { incidentScene } from './incident-scene.ts';
+import * as incidents from './incidents.ts';
 
 withLab('3.13', 'incidents with Mnesia', (lab) => {
   const scene = incidentScene(lab);

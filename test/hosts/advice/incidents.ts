@@ -1,11 +1,11 @@
 // Each incident begins with a healthy cluster of three and ends with one. The node that breaks is mostly the first of the
 // config file, which every command asks first.
 import { expect } from 'vitest';
-import { rejectBetween } from '../../lab/firewall.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { toolSays } from '../states.js';
-import { type IncidentScene, offeredOptions } from './incident-scene.js';
+import { rejectBetween } from '../../lab/firewall.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { toolSays } from '../states.ts';
+import { type IncidentScene, offeredOptions } from './incident-scene.ts';
 
 const data = '/var/lib/rabbitmq/mnesia';
 const classic = { durable: true, arguments: { 'x-queue-type': 'classic' } };

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { outputOf, toolSays } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { outputOf, toolSays } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 const incidents = readFileSync(new URL('../../../docs/incidents.md', import.meta.url), 'utf8');
 const stopOldReplica = /eval '([^']*ra:stop_server[^']*)'/.exec(incidents)?.[1] ?? 'not_in_the_manual:fail().';

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { publishAll } from '../../traffic/messages-kept.js';
-import { Watched } from '../processes.js';
-import { members, outputOf, toolSays } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { publishAll } from '../../traffic/messages-kept.ts';
+import { Watched } from '../processes.ts';
+import { members, outputOf, toolSays } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 const confirm = true;
 

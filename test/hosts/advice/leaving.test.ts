@@ -1,14 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { openPorts, rejectOwnPort } from '../../lab/firewall.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { countMessages } from '../../traffic/messages-kept.js';
-import { asAdministrator } from '../as-administrator.js';
-import { Watched } from '../processes.js';
-import { members, outputOf } from '../states.js';
-import { adviceFollower } from './follow.js';
+import { openPorts, rejectOwnPort } from '../../lab/firewall.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { countMessages } from '../../traffic/messages-kept.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { Watched } from '../processes.ts';
+import { members, outputOf } from '../states.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('trixie', 'the advice about a node that leaves', (lab) => {
   const { run, start, awaitText, follow, expectGone } = adviceFollower(lab, { members: 2, configured: 3 });

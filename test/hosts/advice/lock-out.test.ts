@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { programArgv } from '../../helpers/program.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { localEnvironment, Operator } from '../operator.js';
-import { Watched } from '../processes.js';
-import { adviceFollower, health } from './follow.js';
+import { programArgv } from '../../helpers/program.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { localEnvironment, Operator } from '../operator.ts';
+import { Watched } from '../processes.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice of health while a dead run keeps clients out', (lab) => {
   const { run, addVhost, awaitText, follow, expectGone } = adviceFollower(lab, { members: 2 });

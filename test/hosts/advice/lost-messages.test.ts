@@ -1,8 +1,8 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Channel, type ChannelModel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { withLab } from '../../lab/with-lab.js';
-import { adviceFollower, health } from './follow.js';
+import { withLab } from '../../lab/with-lab.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice about messages that get lost', (lab) => {
   const { run, follow, awaitText, expectGone } = adviceFollower(lab, { members: 1 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { signalBroker } from '../health-faults.js';
-import { members, runningMembers, toolSays } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { signalBroker } from '../health-faults.ts';
+import { members, runningMembers, toolSays } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice of health about members and replicas', (lab) => {
   const { run, addVhost, follow, followOnMachine, expectGone } = adviceFollower(lab);

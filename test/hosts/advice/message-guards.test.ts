@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { installMissing } from '../../lab/debian-packages.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { rabbitVersionAt } from '../../lab/management.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { linesOf, MessageScene, upTo } from '../message-files/scene.js';
-import { ensureAlone, ensureCluster, outputOf, toolSays } from '../states.js';
+import { installMissing } from '../../lab/debian-packages.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { rabbitVersionAt } from '../../lab/management.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { linesOf, MessageScene, upTo } from '../message-files/scene.ts';
+import { ensureAlone, ensureCluster, outputOf, toolSays } from '../states.ts';
 
 withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) => {
   let scene: MessageScene;

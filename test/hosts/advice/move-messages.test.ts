@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { withLab } from '../../lab/with-lab.js';
-import { adviceFollower } from './follow.js';
+import { withLab } from '../../lab/with-lab.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('trixie', 'the advice of move-messages', (lab) => {
   const { run, addVhost, follow } = adviceFollower(lab, { members: 1 });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { clientsOf } from '../health-clients.js';
-import { addLateFlag, listenWithCertificate, stopVhost, writeCertificate } from '../health-faults.js';
-import { managementPlugin } from '../management-port.js';
-import { toolSays } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { clientsOf } from '../health-clients.ts';
+import { addLateFlag, listenWithCertificate, stopVhost, writeCertificate } from '../health-faults.ts';
+import { managementPlugin } from '../management-port.ts';
+import { toolSays } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
   const { run, addVhost, awaitText, follow, expectGone } = adviceFollower(lab, { members: 2 });

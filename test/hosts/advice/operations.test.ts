@@ -1,8 +1,8 @@
 import { connect } from 'amqplib';
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { adviceFollower } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('trixie', 'the advice of checks that belong to one operation', (lab) => {
   const { run, addVhost, awaitText, follow, expectGone } = adviceFollower(lab, { members: 2, configured: 3 });

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { toolSays } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { toolSays } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('bookworm', 'the advice about mirrored queues', (lab) => {
   const { run, addVhost, follow, awaitText, expectGone } = adviceFollower(lab);

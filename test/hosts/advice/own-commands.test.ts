@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { quoteWords } from '../../../src/text/quote.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { removeSecondBroker, second, secondNode, secondPorts, secondStartArgv } from '../../lab/second-broker.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { managementPlugin } from '../management-port.js';
-import { adviceFollower } from './follow.js';
+import { quoteWords } from '../../../src/text/quote.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { removeSecondBroker, second, secondNode, secondPorts, secondStartArgv } from '../../lab/second-broker.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { managementPlugin } from '../management-port.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('trixie', 'the advice about brokers that need custom commands', (lab) => {
   const { configure, follow } = adviceFollower(lab, { members: 1 });

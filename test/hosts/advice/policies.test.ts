@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { withLab } from '../../lab/with-lab.js';
-import { adviceFollower, health } from './follow.js';
+import { withLab } from '../../lab/with-lab.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice about policies of equal priority', (lab) => {
   const { run, follow, expectGone } = adviceFollower(lab, { members: 1 });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { removeSecondBroker, startSecondBroker } from '../../lab/second-broker.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { declareAndPublish } from '../../traffic/declare-again.js';
-import { countMessages } from '../../traffic/messages-kept.js';
-import { members, outputOf, toolSays } from '../states.js';
-import { adviceFollower } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { removeSecondBroker, startSecondBroker } from '../../lab/second-broker.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { declareAndPublish } from '../../traffic/declare-again.ts';
+import { countMessages } from '../../traffic/messages-kept.ts';
+import { members, outputOf, toolSays } from '../states.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('trixie', 'the advice of the preflight about joining and leaving nodes', (lab) => {
   const { run, addVhost, follow, expectGone } = adviceFollower(lab, { members: 2, configured: 3 });

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { commandLinesIn } from '../../cli/example-words.js';
-import { closePort, openPorts } from '../../lab/firewall.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import type { Found } from '../health-asked.js';
-import { Operator } from '../operator.js';
+import { commandLinesIn } from '../../cli/example-words.ts';
+import { closePort, openPorts } from '../../lab/firewall.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import type { Found } from '../health-asked.ts';
+import { Operator } from '../operator.ts';
 
 interface Trip {
   readonly node: string;

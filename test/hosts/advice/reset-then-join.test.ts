@@ -1,12 +1,12 @@
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { declareAndPublish } from '../../traffic/declare-again.js';
-import { countMessages } from '../../traffic/messages-kept.js';
-import { Operator } from '../operator.js';
-import { Watched } from '../processes.js';
-import { outputOf, runningMembers, toolSays } from '../states.js';
-import { adviceFollower } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { declareAndPublish } from '../../traffic/declare-again.ts';
+import { countMessages } from '../../traffic/messages-kept.ts';
+import { Operator } from '../operator.ts';
+import { Watched } from '../processes.ts';
+import { outputOf, runningMembers, toolSays } from '../states.ts';
+import { adviceFollower } from './follow.ts';
 
 withLab('4.2', 'a node that joins after a reset', (lab) => {
   const { run, start, follow, expectGone } = adviceFollower(lab, { members: 1, configured: 2 });

@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { programArgv } from '../../helpers/program.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { clientsOf } from '../health-clients.js';
-import { reportVersion } from '../health-faults.js';
-import { localEnvironment, Operator } from '../operator.js';
-import { Watched } from '../processes.js';
-import { runningMembers } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import { programArgv } from '../../helpers/program.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { clientsOf } from '../health-clients.ts';
+import { reportVersion } from '../health-faults.ts';
+import { localEnvironment, Operator } from '../operator.ts';
+import { Watched } from '../processes.ts';
+import { runningMembers } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice about restarts and upgrades', (lab) => {
   const { run, awaitText, follow, expectGone } = adviceFollower(lab, { members: 2 });

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { startWork } from '../stuck-work.js';
-import { adviceFollower, health } from './follow.js';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { startWork } from '../stuck-work.ts';
+import { adviceFollower, health } from './follow.ts';
 
 interface Said {
   readonly check: string;

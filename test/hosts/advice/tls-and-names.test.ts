@@ -1,10 +1,10 @@
 import { connect as connectTls } from 'node:tls';
 import { connect } from 'amqplib';
 import { beforeAll, expect, test } from 'vitest';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { Operator } from '../operator.js';
-import { ensureAlone, outputOf } from '../states.js';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { Operator } from '../operator.ts';
+import { ensureAlone, outputOf } from '../states.ts';
 
 const folder = '/etc/rabbitmq/pki';
 const setUp = `mkdir -p ${folder}; cd ${folder}

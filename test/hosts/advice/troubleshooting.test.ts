@@ -1,10 +1,10 @@
 import { connect, type Options } from 'amqplib';
 import { expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { consuming, startApplication } from '../../traffic/application.js';
-import { outputOf, toolSays } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { consuming, startApplication } from '../../traffic/application.ts';
+import { outputOf, toolSays } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 const cookie = '/var/lib/rabbitmq/.erlang.cookie';
 

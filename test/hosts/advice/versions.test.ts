@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { withLab } from '../../lab/with-lab.js';
-import { installedOn } from '../../upgrade-hosts/cluster-of-lab.js';
-import { reportVersion } from '../health-faults.js';
-import { Watched } from '../processes.js';
-import { outputOf } from '../states.js';
-import { adviceFollower, health } from './follow.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { installedOn } from '../../upgrade-hosts/cluster-of-lab.ts';
+import { reportVersion } from '../health-faults.ts';
+import { Watched } from '../processes.ts';
+import { outputOf } from '../states.ts';
+import { adviceFollower, health } from './follow.ts';
 
 withLab('trixie', 'the advice about versions, runs and machines', (lab) => {
   const { run, start, follow, followOnMachine, expectGone } = adviceFollower(lab);

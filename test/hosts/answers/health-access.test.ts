@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { commandLinesIn } from '../../cli/example-words.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { healthRunner } from '../health-asked.js';
-import { Operator } from '../operator.js';
-import { ensureAlone, outputOf } from '../states.js';
+import { commandLinesIn } from '../../cli/example-words.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { healthRunner } from '../health-asked.ts';
+import { Operator } from '../operator.ts';
+import { ensureAlone, outputOf } from '../states.ts';
 
 withLab('trixie', 'health is not ok for what it cannot see', (lab) => {
   test('a hidden virtual host is a warning until the advised command grants access', async ({ onTestFinished }) => {

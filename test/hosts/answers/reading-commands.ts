@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import type { CommandSpec } from '../../../src/cli/declaration/command.js';
+import type { CommandSpec } from '../../../src/cli/declaration/command.ts';
 
 /** The arguments of the commands that need some. The cluster has the queues `on-1` to `on-3`, `quorum` and `stream`. */
 const given: Readonly<Record<string, readonly string[]>> = {

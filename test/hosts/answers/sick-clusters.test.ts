@@ -1,17 +1,17 @@
 import { loadavg } from 'node:os';
 import { type ChannelModel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { stopwatch } from '../../../src/async/clock.js';
-import { mapSideBySide } from '../../../src/async/side-by-side.js';
-import type { Finished } from '../../lab/child-process.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { membersAt } from '../../lab/management.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { Operator } from '../operator.js';
-import { outputOf } from '../states.js';
-import { type ReadingCommand, readingCommands } from './reading-commands.js';
+import { stopwatch } from '../../../src/async/clock.ts';
+import { mapSideBySide } from '../../../src/async/side-by-side.ts';
+import type { Finished } from '../../lab/child-process.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { membersAt } from '../../lab/management.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { Operator } from '../operator.ts';
+import { outputOf } from '../states.ts';
+import { type ReadingCommand, readingCommands } from './reading-commands.ts';
 
 // Each answer equals the cluster's true state, or has an exit code other than 0 and names the sick node.
 

@@ -1,11 +1,11 @@
 import { type Channel, type ChannelModel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { Operator } from '../operator.js';
-import { outputOf } from '../states.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { Operator } from '../operator.ts';
+import { outputOf } from '../states.ts';
 
 withLab('forky', 'lists that the statistics would falsify', (lab) => {
   let host: LabHost;

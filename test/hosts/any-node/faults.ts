@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Queue } from '../../../src/api/queues.js';
-import { until } from '../../lab/until.js';
-import { range } from '../move-scene.js';
-import { Operator } from '../operator.js';
-import { fill, type Scene } from './scene.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { until } from '../../lab/until.ts';
+import { range } from '../move-scene.ts';
+import { Operator } from '../operator.ts';
+import { fill, type Scene } from './scene.ts';
 
 /** The tests in which the third node is killed. */
 export function describeFaults(scene: () => Scene): void {

@@ -1,10 +1,10 @@
 import { type ConfirmChannel, connect, type Options } from 'amqplib';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
-import { range } from '../move-scene.js';
-import { Operator } from '../operator.js';
-import { Watched } from '../processes.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { type AsAdministrator, asAdministrator } from '../as-administrator.ts';
+import { range } from '../move-scene.ts';
+import { Operator } from '../operator.ts';
+import { Watched } from '../processes.ts';
 
 /** What each of the three hosts is to the queues. */
 export const roles = ['leader', 'follower', 'outsider'] as const;
@@ -15,7 +15,10 @@ export class Scene {
   readonly operator: Operator;
   readonly ask: AsAdministrator;
 
-  constructor(readonly lab: Lab) {
+  readonly lab: Lab;
+
+  constructor(lab: Lab) {
+    this.lab = lab;
     this.operator = new Operator(lab, { hosts: lab.hosts });
     this.ask = asAdministrator(lab, this.host('leader'));
   }

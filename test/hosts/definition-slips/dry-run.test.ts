@@ -1,17 +1,17 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { getOverview } from '../../../src/api/overview.js';
-import { findObstacles } from '../../../src/definitions/import-obstacles.js';
-import { fetchBroker, fetchImportTarget } from '../../../src/definitions/import-preview.js';
-import { loadDefinitions, parseDefinitions, textSource } from '../../../src/definitions/read-definitions.js';
-import { api } from '../../api/servers.js';
-import { seeded } from '../../helpers/properties.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { asAdministrator } from '../as-administrator.js';
-import { ensureAlone, toolSays } from '../states.js';
-import { allSlips, type Slip, sceneOf } from './slips.js';
+import { getOverview } from '../../../src/api/overview.ts';
+import { findObstacles } from '../../../src/definitions/import-obstacles.ts';
+import { fetchBroker, fetchImportTarget } from '../../../src/definitions/import-preview.ts';
+import { loadDefinitions, parseDefinitions, textSource } from '../../../src/definitions/read-definitions.ts';
+import { api } from '../../api/servers.ts';
+import { seeded } from '../../helpers/properties.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { ensureAlone, toolSays } from '../states.ts';
+import { allSlips, type Slip, sceneOf } from './slips.ts';
 
 for (const suite of ['3.13', '4.2', 'forky']) withLab(suite, 'definitions with a slip', slipTests);
 

@@ -1,6 +1,6 @@
 // Valid definitions with one slip each: a field is dropped, renamed or given another type.
 import { isDeepStrictEqual } from 'node:util';
-import type { Fields, ObjectKind } from '../../../src/api/definitions.js';
+import type { Fields, ObjectKind } from '../../../src/api/definitions.ts';
 
 export interface Slip {
   /** `queues/quorum durable: "true"`. */

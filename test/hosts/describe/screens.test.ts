@@ -1,15 +1,15 @@
 import { type Channel, type ChannelModel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { NodeRow } from '../../../src/describe/node-list.js';
-import type { QueueDescription } from '../../../src/describe/queue.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { Screen } from '../../pictures/screen.js';
-import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
-import { clusterOfTwo } from '../cluster-of-two.js';
-import type { Operator } from '../operator.js';
-import { outputOf } from '../states.js';
+import type { NodeRow } from '../../../src/describe/node-list.ts';
+import type { QueueDescription } from '../../../src/describe/queue.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { Screen } from '../../pictures/screen.ts';
+import { type AsAdministrator, asAdministrator } from '../as-administrator.ts';
+import { clusterOfTwo } from '../cluster-of-two.ts';
+import type { Operator } from '../operator.ts';
+import { outputOf } from '../states.ts';
 
 withLab('trixie', 'describe-queue, list_nodes and get_messages', (lab) => {
   let first: LabHost;

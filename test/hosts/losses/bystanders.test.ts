@@ -2,15 +2,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ConfirmChannel, connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { isCaption } from '../../../src/cli/help/help.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { commands } from '../../surface/snapshot.js';
-import { asAdministrator } from '../as-administrator.js';
-import { enablePlugins } from '../migration/scene.js';
-import { Operator } from '../operator.js';
-import { runningMembers, toolSays } from '../states.js';
-import { writers } from './writing-commands.js';
+import { isCaption } from '../../../src/cli/help/help.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { commands } from '../../surface/snapshot.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { enablePlugins } from '../migration/scene.ts';
+import { Operator } from '../operator.ts';
+import { runningMembers, toolSays } from '../states.ts';
+import { writers } from './writing-commands.ts';
 
 // Runs the examples of every writing command as a script would, beside queues that no example names.
 

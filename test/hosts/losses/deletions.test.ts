@@ -1,9 +1,9 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { Broker } from '../move-vhost/broker.js';
-import { Operator } from '../operator.js';
-import { runningMembers, toolSays } from '../states.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { Broker } from '../move-vhost/broker.ts';
+import { Operator } from '../operator.ts';
+import { runningMembers, toolSays } from '../states.ts';
 
 const quorum = { 'x-queue-type': 'quorum' };
 /** A classic queue lives on the node of the client that declares it. */

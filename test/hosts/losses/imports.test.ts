@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { Broker } from '../move-vhost/broker.js';
-import { Operator } from '../operator.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { Broker } from '../move-vhost/broker.ts';
+import { Operator } from '../operator.ts';
 
 withOwnLab({ suite: '4.2', hosts: 1, prefix: 'da' }, 'imports', (lab) => {
   const host = () => lab().hosts[0] as LabHost;

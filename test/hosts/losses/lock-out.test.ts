@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { installMissing } from '../../lab/debian-packages.js';
-import { until } from '../../lab/until.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from '../migration/scene.js';
+import { installMissing } from '../../lab/debian-packages.ts';
+import { until } from '../../lab/until.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { type AfterWrite, bodies, enablePlugins, numbers, Scene } from '../migration/scene.ts';
 
 withOwnLab({ suite: '4.2', hosts: 1, prefix: 'ulock' }, 'the downtime of a virtual host', (lab) => {
   let scene: Scene;

@@ -1,11 +1,11 @@
 import { connect } from 'amqplib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { hasFeature } from '../../../src/versions/capabilities.js';
-import { rabbitVersionAt } from '../../lab/management.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { Operator } from '../operator.js';
-import { pluginBench, takeAll } from '../plugin-bench.js';
+import { hasFeature } from '../../../src/versions/capabilities.ts';
+import { rabbitVersionAt } from '../../lab/management.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { Operator } from '../operator.ts';
+import { pluginBench, takeAll } from '../plugin-bench.ts';
 
 withLab('trixie', 'looking, publishing and shovels keep the messages that are there', (lab) => {
   const bench = pluginBench(lab, () => ['rabbitmq_shovel'], ['kept']);

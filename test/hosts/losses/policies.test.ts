@@ -1,10 +1,10 @@
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { rabbitVersionAt } from '../../lab/management.js';
-import { withLab } from '../../lab/with-lab.js';
-import { Broker } from '../move-vhost/broker.js';
-import { Operator } from '../operator.js';
-import { runningMembers } from '../states.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { rabbitVersionAt } from '../../lab/management.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { Broker } from '../move-vhost/broker.ts';
+import { Operator } from '../operator.ts';
+import { runningMembers } from '../states.ts';
 
 /** Port 1 leaves only the node tool. */
 const routes = [

@@ -2,12 +2,12 @@
 
 import { type ConfirmChannel, connect } from 'amqplib';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { quoteWords } from '../../../src/text/quote.js';
-import { programArgv } from '../../helpers/program.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import { typeLine } from '../typed-lines.js';
+import { quoteWords } from '../../../src/text/quote.ts';
+import { programArgv } from '../../helpers/program.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { typeLine } from '../typed-lines.ts';
 
 withLab('trixie', 'what a stop deletes', (lab) => {
   const host = (index: number) => lab().hosts[index] as LabHost;

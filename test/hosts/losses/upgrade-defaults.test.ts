@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { packagesOf, presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { until } from '../../lab/until.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { Scene } from '../migration/scene.js';
-import { Operator } from '../operator.js';
-import { outputOf, toolSays } from '../states.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { packagesOf, presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { until } from '../../lab/until.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { Scene } from '../migration/scene.ts';
+import { Operator } from '../operator.ts';
+import { outputOf, toolSays } from '../states.ts';
 
 withOwnLab({ suite: '3.13', hosts: 3, prefix: 'ukeep' }, 'an upgrade to 4.2', (lab) => {
   test('keeps the retries, the policies and the message size, also while the versions are mixed', async () => {

@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ConfirmChannel, connect } from 'amqplib';
-import { run } from '../../lab/child-process.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
-import { Operator } from '../operator.js';
+import { run } from '../../lab/child-process.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { type AsAdministrator, asAdministrator } from '../as-administrator.ts';
+import { Operator } from '../operator.ts';
 
 /** A virtual host on one node, with an operator and two AMQP clients. */
 export class MessageScene {

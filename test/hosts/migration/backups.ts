@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import { runsTier } from '../../runner/tiers.js';
-import { Operator } from '../operator.js';
-import { bodies, numbers, Scene } from './scene.js';
+import type { Lab } from '../../lab/lab.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { Operator } from '../operator.ts';
+import { bodies, numbers, Scene } from './scene.ts';
 
 /** Describes the sweeps in which an operator takes a backup during a migration. The plugins must be enabled. */
 export function describeBackups(lab: () => Lab): void {

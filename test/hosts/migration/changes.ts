@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { Queue } from '../../../src/api/queues.js';
-import { closePort, openPorts } from '../../lab/firewall.js';
-import type { Lab } from '../../lab/lab.js';
-import { reportToStderr } from '../../lab/report.js';
-import { until } from '../../lab/until.js';
-import { runsTier } from '../../runner/tiers.js';
-import { Operator } from '../operator.js';
-import { bodies, numbers, Scene } from './scene.js';
-import { Traffic } from './traffic.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { closePort, openPorts } from '../../lab/firewall.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { reportToStderr } from '../../lab/report.ts';
+import { until } from '../../lab/until.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { Operator } from '../operator.ts';
+import { bodies, numbers, Scene } from './scene.ts';
+import { Traffic } from './traffic.ts';
 
 const sweep = test.runIf(runsTier('all'));
 

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { withLab } from '../../lab/with-lab.js';
-import { bodies, enablePlugins, numbers, Scene } from './scene.js';
+import { withLab } from '../../lab/with-lab.ts';
+import { bodies, enablePlugins, numbers, Scene } from './scene.ts';
 
 /** The last commit that replaced every queue through its relay, and waited for the statistics. */
 const commit = '4330a3fd';

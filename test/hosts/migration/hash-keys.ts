@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import { Operator } from '../operator.js';
-import { bodies, numbers, Scene } from './scene.js';
+import type { Lab } from '../../lab/lab.ts';
+import { Operator } from '../operator.ts';
+import { bodies, numbers, Scene } from './scene.ts';
 
 /** Describes the migration of queues behind a consistent-hash exchange. The plugins of a migration must be enabled. */
 export function describeHashKeys(lab: () => Lab): void {

@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import type { QueueStatus } from '../../../src/runs/progress/status-text.js';
-import { until } from '../../lab/until.js';
-import { runsTier } from '../../runner/tiers.js';
-import type { Scene } from './scene.js';
+import type { QueueStatus } from '../../../src/runs/progress/status-text.ts';
+import { until } from '../../lab/until.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import type { Scene } from './scene.ts';
 
 /** The queue whose messages no client touches. */
 export const backlog = 'größe 注文 / 1';

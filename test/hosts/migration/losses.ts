@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { localUri } from '../../../src/runs/migration/move.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { isAtLeast } from '../../../src/versions/capabilities.js';
-import type { Lab } from '../../lab/lab.js';
-import { until } from '../../lab/until.js';
-import { runsTier } from '../../runner/tiers.js';
-import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
+import { localUri } from '../../../src/runs/migration/move.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { isAtLeast } from '../../../src/versions/capabilities.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { until } from '../../lab/until.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { type AfterWrite, bodies, numbers, Scene } from './scene.ts';
 
 /** Describes the sweeps in which a queue would drop messages, or has lost some. The plugins must be enabled. */
 export function describeLosses(lab: () => Lab): void {

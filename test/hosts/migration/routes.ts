@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { localUri } from '../../../src/runs/migration/move.js';
-import { isAtLeast } from '../../../src/versions/capabilities.js';
-import type { Lab } from '../../lab/lab.js';
-import { until } from '../../lab/until.js';
-import { runsTier } from '../../runner/tiers.js';
-import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
+import { localUri } from '../../../src/runs/migration/move.ts';
+import { isAtLeast } from '../../../src/versions/capabilities.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { until } from '../../lab/until.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { type AfterWrite, bodies, numbers, Scene } from './scene.ts';
 
 const sweep = test.runIf(runsTier('all'));
 

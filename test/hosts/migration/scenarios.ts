@@ -1,14 +1,14 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { localUri } from '../../../src/runs/migration/move.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { isAtLeast } from '../../../src/versions/capabilities.js';
-import type { Lab } from '../../lab/lab.js';
-import { reportToStderr } from '../../lab/report.js';
-import { until } from '../../lab/until.js';
-import { runsTier } from '../../runner/tiers.js';
-import { backlog, killEverywhere, messagesByStatus } from './kills.js';
-import { type AfterWrite, bodies, numbers, Scene } from './scene.js';
-import { Traffic } from './traffic.js';
+import { localUri } from '../../../src/runs/migration/move.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { isAtLeast } from '../../../src/versions/capabilities.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { reportToStderr } from '../../lab/report.ts';
+import { until } from '../../lab/until.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { backlog, killEverywhere, messagesByStatus } from './kills.ts';
+import { type AfterWrite, bodies, numbers, Scene } from './scene.ts';
+import { Traffic } from './traffic.ts';
 
 const sweep = test.runIf(runsTier('all'));
 

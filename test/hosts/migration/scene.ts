@@ -6,14 +6,14 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { type ConfirmChannel, connect, type Message, type Options } from 'amqplib';
-import type { Queue } from '../../../src/api/queues.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { membersAt, rabbitVersionAt } from '../../lab/management.js';
-import { until } from '../../lab/until.js';
-import { type AsAdministrator, asAdministrator } from '../as-administrator.js';
-import { Operator } from '../operator.js';
-import { peerOf } from '../states.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { membersAt, rabbitVersionAt } from '../../lab/management.ts';
+import { until } from '../../lab/until.ts';
+import { type AsAdministrator, asAdministrator } from '../as-administrator.ts';
+import { Operator } from '../operator.ts';
+import { peerOf } from '../states.ts';
 
 /** Receives each write as `METHOD path body`, before rabbitctl gets the answer. Returning true kills rabbitctl. */
 export type AfterWrite = (write: string) => boolean | Promise<boolean>;
@@ -51,10 +51,10 @@ export class Scene {
       .end(body);
   });
 
-  constructor(
-    readonly lab: Lab,
-    id = randomBytes(3).toString('hex'),
-  ) {
+  readonly lab: Lab;
+
+  constructor(lab: Lab, id = randomBytes(3).toString('hex')) {
+    this.lab = lab;
     this.#id = id;
     [this.vhost, this.into, this.app, this.colleague] = [`shop/${id} (ü)`, `new/${id}`, `app-${id}`, `admin-${id}`];
     this.host = lab.hosts[0] as LabHost;

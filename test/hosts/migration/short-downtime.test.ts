@@ -1,9 +1,9 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import { reportToStderr } from '../../lab/report.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { describeProofs } from './empty-proofs.js';
-import { bodies, enablePlugins, numbers, Scene } from './scene.js';
+import type { Lab } from '../../lab/lab.ts';
+import { reportToStderr } from '../../lab/report.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { describeProofs } from './empty-proofs.ts';
+import { bodies, enablePlugins, numbers, Scene } from './scene.ts';
 
 const waitsForStatistics = /management statistics have no current counts|could not be counted directly/;
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import { runsTier } from '../../runner/tiers.js';
-import { bodies, numbers, Scene } from './scene.js';
+import type { Lab } from '../../lab/lab.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { bodies, numbers, Scene } from './scene.ts';
 
 /** Describes the tests that put a cluster into a state that rabbitctl 0.1.0 left, and end that migration. */
 export function describeStoredMigrations(lab: () => Lab): void {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConfirmChannel } from 'amqplib';
-import { until } from '../../lab/until.js';
-import type { Scene } from './scene.js';
+import { until } from '../../lab/until.ts';
+import type { Scene } from './scene.ts';
 
 const routes = [
   { exchange: '', key: 'live', headers: {} },
@@ -19,7 +19,10 @@ export class Traffic {
   #clients: readonly Promise<void>[] = [];
   #next = 0;
 
-  constructor(readonly scene: Scene) {
+  readonly scene: Scene;
+
+  constructor(scene: Scene) {
+    this.scene = scene;
     this.places = { publisher: scene.vhost, consumer: scene.vhost };
   }
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest';
-import { type MoveScene, range, there } from './scene.js';
+import { type MoveScene, range, there } from './scene.ts';
 
 export const beside = `${there} --allow-queued-messages --allow-target-clients --allow-target-changes`;
 

@@ -1,16 +1,21 @@
 import { type ConfirmChannel, connect, type Message, type Options } from 'amqplib';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { asAdministrator } from '../as-administrator.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { asAdministrator } from '../as-administrator.ts';
 
 /** One of two clusters of one node. Its application has the name of the virtual host. */
 export class Broker {
-  constructor(
-    readonly name: string,
-    readonly lab: Lab,
-    readonly host: LabHost,
-    readonly vhost: string,
-  ) {}
+  readonly name: string;
+  readonly lab: Lab;
+  readonly host: LabHost;
+  readonly vhost: string;
+
+  constructor(name: string, lab: Lab, host: LabHost, vhost: string) {
+    this.name = name;
+    this.lab = lab;
+    this.host = host;
+    this.vhost = vhost;
+  }
 
   /** The entry of this cluster in a config file. */
   configEntry(withSsh = false): string {

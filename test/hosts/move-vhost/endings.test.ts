@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
-import { beside, serveBilling } from './billing.js';
-import { killVhostMove } from './kills.js';
-import { type MoveScene, moveScene, range, there } from './scene.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import { beside, serveBilling } from './billing.ts';
+import { killVhostMove } from './kills.ts';
+import { type MoveScene, moveScene, range, there } from './scene.ts';
 
 const abort = '-C blue move-vhost abort --yes';
 const resume = '-C blue move-vhost resume --yes';

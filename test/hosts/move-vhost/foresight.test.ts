@@ -1,12 +1,12 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withLab } from '../../lab/with-lab.js';
-import type { Broker } from './broker.js';
-import { mqttSession } from './mqtt.js';
-import { back, type MoveScene, moveScene, range, there } from './scene.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withLab } from '../../lab/with-lab.ts';
+import type { Broker } from './broker.ts';
+import { mqttSession } from './mqtt.ts';
+import { back, type MoveScene, moveScene, range, there } from './scene.ts';
 
 const plan = '-C blue move-vhost plan -p V --to green';
 const rehearse = `${there} --definitions-only`;

@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
-import { beside, serveBilling } from './billing.js';
-import { type MoveScene, range, there } from './scene.js';
+import { beside, serveBilling } from './billing.ts';
+import { type MoveScene, range, there } from './scene.ts';
 
 const backlog = 300;
 

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { until } from '../../lab/until.js';
-import type { Broker } from './broker.js';
+import { until } from '../../lab/until.ts';
+import type { Broker } from './broker.ts';
 
 const text = (value: string) => [0, value.length, ...Buffer.from(value)];
 

@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { startProxy } from '../../upgrade-hosts/node-faults/proxy.js';
-import { Operator } from '../operator.js';
-import { Broker } from './broker.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { startProxy } from '../../upgrade-hosts/node-faults/proxy.ts';
+import { Operator } from '../operator.ts';
+import { Broker } from './broker.ts';
 
 export const range = (count: number): number[] => [...Array(count).keys()];
 

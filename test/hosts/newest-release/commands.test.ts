@@ -3,12 +3,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isAtLeast } from '../../../src/versions/capabilities.js';
-import { newestSuite } from '../../lab/repacked.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { takeLease } from '../../parity/sole-connection.js';
-import { Operator } from '../operator.js';
-import { outputOf } from '../states.js';
+import { isAtLeast } from '../../../src/versions/capabilities.ts';
+import { newestSuite } from '../../lab/repacked.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { takeLease } from '../../parity/sole-connection.ts';
+import { Operator } from '../operator.ts';
+import { outputOf } from '../states.ts';
 
 withOwnLab({ suite: newestSuite, hosts: 1, prefix: 'nc' }, 'the commands of the newest release', (lab) => {
   const since44 = test.runIf(isAtLeast(newestSuite, '4.4.0'));

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { newestSuite } from '../../lab/repacked.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { enablePlugins } from '../migration/scene.js';
-import { Broker } from '../move-vhost/broker.js';
-import { runningMembers } from '../states.js';
-import { operatorOf } from './operator-of.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { newestSuite } from '../../lab/repacked.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { enablePlugins } from '../migration/scene.ts';
+import { Broker } from '../move-vhost/broker.ts';
+import { runningMembers } from '../states.ts';
+import { operatorOf } from './operator-of.ts';
 
 const quorum = { 'x-queue-type': 'quorum' };
 const patiently = { timeout: 240_000, interval: 500 };

@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { newestSuite } from '../../lab/repacked.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { enablePlugins } from '../migration/scene.js';
-import { Broker } from '../move-vhost/broker.js';
-import { operatorOf } from './operator-of.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { newestSuite } from '../../lab/repacked.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { enablePlugins } from '../migration/scene.ts';
+import { Broker } from '../move-vhost/broker.ts';
+import { operatorOf } from './operator-of.ts';
 
 /** Long names reach the limits with few queues: that of a global parameter, and that of a policy's pattern. */
 const namesOf = (count: number) => Array.from({ length: count }, (_, index) => `q${index}.`.padEnd(240, 'x'));

@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from 'vitest';
-import { Operator } from '../operator.js';
+import { Operator } from '../operator.ts';
 
 /** `type` runs a line of words, expects the exit code, and returns all output. Call it inside a test. */
 export function operatorOf(config: string) {

@@ -1,13 +1,13 @@
 // The store of AMQP 1.0 sole connections is a Raft group that RabbitMQ's own checks and repairs omit.
 
 import { expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { newestSuite } from '../../lab/repacked.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { expectDone } from '../../upgrade-hosts/run-with-fault.js';
-import { UpgradeOperator } from '../../upgrade-hosts/upgrade-operator.js';
-import { toolSays } from '../states.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { newestSuite } from '../../lab/repacked.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { expectDone } from '../../upgrade-hosts/run-with-fault.ts';
+import { UpgradeOperator } from '../../upgrade-hosts/upgrade-operator.ts';
+import { toolSays } from '../states.ts';
 
 const replica = '{rabbit_sole_conn_ra, node()}';
 

@@ -3,16 +3,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { newestSuite } from '../../lab/repacked.js';
-import { until } from '../../lab/until.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { Issuer } from '../json-web-token.js';
-import { Broker } from '../move-vhost/broker.js';
-import { back, type MoveScene, moveScene, type Place, range, there } from '../move-vhost/scene.js';
-import { Operator } from '../operator.js';
-import { outputOf, toolSays } from '../states.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { newestSuite } from '../../lab/repacked.ts';
+import { until } from '../../lab/until.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { Issuer } from '../json-web-token.ts';
+import { Broker } from '../move-vhost/broker.ts';
+import { back, type MoveScene, moveScene, type Place, range, there } from '../move-vhost/scene.ts';
+import { Operator } from '../operator.ts';
+import { outputOf, toolSays } from '../states.ts';
 
 const timeout = 300_000;
 const placeOf = (lab: Lab): Place => [lab, lab.hosts[0] as LabHost];

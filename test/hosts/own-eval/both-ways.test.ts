@@ -1,12 +1,12 @@
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
-import { callTool } from '../../../src/cluster/tool-call.js';
-import { TimedOut } from '../../../src/errors.js';
-import { runTool } from '../../../src/machines/broker/rabbitmqctl.js';
-import type { Host, Output } from '../../../src/ssh/host.js';
-import { openHost } from '../../../src/ssh/ssh-host.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { withLab } from '../../lab/with-lab.js';
+import { callTool } from '../../../src/cluster/tool-call.ts';
+import { TimedOut } from '../../../src/errors.ts';
+import { runTool } from '../../../src/machines/broker/rabbitmqctl.ts';
+import type { Host, Output } from '../../../src/ssh/host.ts';
+import { openHost } from '../../../src/ssh/ssh-host.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { withLab } from '../../lab/with-lab.ts';
 
 const values = [
   '{[], <<>>, "", ok, \'Quoted atom\', {error, reason}, {badrpc, nodedown}, #{1 => a, <<"k">> => #{}}, [a | b], <<1:3>>}.',

@@ -1,7 +1,7 @@
 import { connect } from 'amqplib';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { asAdministrator } from '../as-administrator.js';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { asAdministrator } from '../as-administrator.ts';
 
 export interface ManyQueues {
   /** Created if it is missing. */

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
-import type { Finished } from '../../lab/child-process.js';
-import type { Lab } from '../../lab/lab.js';
-import { Operator } from '../operator.js';
+import type { Finished } from '../../lab/child-process.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { Operator } from '../operator.ts';
 
 /** What a command has asked of the cluster. */
 export interface Cost {
@@ -39,7 +39,11 @@ export class Meter {
       .finally(() => this.#open--);
   });
 
-  private constructor(readonly lab: Lab) {}
+  readonly lab: Lab;
+
+  private constructor(lab: Lab) {
+    this.lab = lab;
+  }
 
   static async open(lab: Lab): Promise<Meter> {
     const meter = new Meter(lab);

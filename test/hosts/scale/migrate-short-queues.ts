@@ -1,10 +1,10 @@
-import { mapSideBySide } from '../../../src/async/side-by-side.js';
-import { programArgv } from '../../helpers/program.js';
-import { tryRun } from '../../lab/child-process.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { asAdministrator } from '../as-administrator.js';
-import { declareQueues } from './declare-queues.js';
-import type { Meter } from './meter.js';
+import { mapSideBySide } from '../../../src/async/side-by-side.ts';
+import { programArgv } from '../../helpers/program.ts';
+import { tryRun } from '../../lab/child-process.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { asAdministrator } from '../as-administrator.ts';
+import { declareQueues } from './declare-queues.ts';
+import type { Meter } from './meter.ts';
 
 interface Report {
   readonly message: string;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { parseJson } from '../../../src/api/json.js';
-import type { Properties } from '../../../src/format/erlang/term.js';
-import { isExactOverHttp } from '../../../src/lists/columns/http-column.js';
+import { parseJson } from '../../../src/api/json.ts';
+import type { Properties } from '../../../src/format/erlang/term.ts';
+import { isExactOverHttp } from '../../../src/lists/columns/http-column.ts';
 
 test.each([
   [true, '{}'],

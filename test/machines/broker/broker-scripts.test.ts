@@ -13,8 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { recordDirectory } from '../../../src/machines/broker/broker-scripts.js';
-import { stopScript } from '../../../src/machines/broker/broker-service.js';
+import { recordDirectory } from '../../../src/machines/broker/broker-scripts.ts';
+import { stopScript } from '../../../src/machines/broker/broker-service.ts';
 
 let place: string;
 beforeEach(() => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isSameInstance } from '../../../src/machines/broker/broker-service.js';
+import { isSameInstance } from '../../../src/machines/broker/broker-service.ts';
 
 test.each([
   ['a process of its pid and the tick of its start', 'b1:812:9911', 'b1:812:9911', true],

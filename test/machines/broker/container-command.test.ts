@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type ContainerFacts, isBrokerContainer } from '../../../src/machines/broker/container-broker.js';
+import { type ContainerFacts, isBrokerContainer } from '../../../src/machines/broker/container-broker.ts';
 
 it.each([
   [['docker-entrypoint.sh', 'rabbitmq-server'], true],

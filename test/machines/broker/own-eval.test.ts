@@ -1,12 +1,12 @@
 import { deflateSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { onAbort } from '../../../src/async/on-abort.js';
-import { callTool } from '../../../src/cluster/tool-call.js';
-import { Interrupted, TimedOut } from '../../../src/errors.js';
-import { readAnswer } from '../../../src/machines/broker/erl-call.js';
-import type { ExecOptions, Host, Output } from '../../../src/ssh/host.js';
-import { between, position, seeded } from '../../helpers/properties.js';
+import { onAbort } from '../../../src/async/on-abort.ts';
+import { callTool } from '../../../src/cluster/tool-call.ts';
+import { Interrupted, TimedOut } from '../../../src/errors.ts';
+import { readAnswer } from '../../../src/machines/broker/erl-call.ts';
+import type { ExecOptions, Host, Output } from '../../../src/ssh/host.ts';
+import { between, position, seeded } from '../../helpers/properties.ts';
 
 const output = (parts: Partial<Output>): Output => ({ stdout: '', stderr: '', code: 0, seconds: 0, ...parts });
 const sending = 'rabbitctl-sending\n';

@@ -3,10 +3,10 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { CliError } from '../../../src/errors.js';
-import { parseToolJson, passTool, runTool, toolArgv, toolJson } from '../../../src/machines/broker/rabbitmqctl.js';
-import type { ExecOptions, Host } from '../../../src/ssh/host.js';
-import { localHost } from '../../../src/ssh/local.js';
+import type { CliError } from '../../../src/errors.ts';
+import { parseToolJson, passTool, runTool, toolArgv, toolJson } from '../../../src/machines/broker/rabbitmqctl.ts';
+import type { ExecOptions, Host } from '../../../src/ssh/host.ts';
+import { localHost } from '../../../src/ssh/local.ts';
 
 type Piece = readonly ['stdout' | 'stderr', string];
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
-import { script } from '../../../src/ssh/script.js';
-import { seeded } from '../../helpers/properties.js';
+import { script } from '../../../src/ssh/script.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-cookie-'));
 afterAll(() => rmSync(directory, { recursive: true }));

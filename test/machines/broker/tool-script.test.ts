@@ -2,10 +2,10 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { passThroughTool } from '../../../src/cli/fallback/node-tool.js';
-import type { CliError } from '../../../src/errors.js';
-import type { Host } from '../../../src/ssh/host.js';
-import { localHost } from '../../../src/ssh/local.js';
+import { passThroughTool } from '../../../src/cli/fallback/node-tool.ts';
+import type { CliError } from '../../../src/errors.ts';
+import type { Host } from '../../../src/ssh/host.ts';
+import { localHost } from '../../../src/ssh/local.ts';
 
 /** Like the 4.x wrapper, reads stdin depending on the number of arguments. Prints the target node. */
 const rabbitmqctl4 = `

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { containerOf } from '../../../src/machines/containers/engines.js';
-import { localHost } from '../../../src/ssh/local.js';
-import { seeded } from '../../helpers/properties.js';
+import { containerOf } from '../../../src/machines/containers/engines.ts';
+import { localHost } from '../../../src/ssh/local.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 const machine = localHost();
 const read = (line: string) => {

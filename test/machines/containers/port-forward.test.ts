@@ -5,11 +5,11 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { MissingProgram, NotPermitted, Unavailable } from '../../../src/errors.js';
-import { kubernetes } from '../../../src/machines/containers/kubernetes.js';
-import { PodPorts } from '../../../src/machines/containers/port-forward.js';
-import { localHost } from '../../../src/ssh/local.js';
-import { until } from '../../lab/until.js';
+import { MissingProgram, NotPermitted, Unavailable } from '../../../src/errors.ts';
+import { kubernetes } from '../../../src/machines/containers/kubernetes.ts';
+import { PodPorts } from '../../../src/machines/containers/port-forward.ts';
+import { localHost } from '../../../src/ssh/local.ts';
+import { until } from '../../lab/until.ts';
 
 async function openPod(lines: string, program = 'sh') {
   const folder = mkdtempSync(join(tmpdir(), 'forward-'));

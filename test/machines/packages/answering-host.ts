@@ -1,4 +1,4 @@
-import type { ExecOptions, Host, Output } from '../../../src/ssh/host.js';
+import type { ExecOptions, Host, Output } from '../../../src/ssh/host.ts';
 
 /** What a program answers; the exit code is 0 when it is not given. */
 export type Answer = Partial<Pick<Output, 'stdout' | 'stderr' | 'code'>>;

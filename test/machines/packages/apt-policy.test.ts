@@ -5,7 +5,7 @@ import {
   parsePolicy,
   permittedPackages,
   pinnedDowngrades,
-} from '../../../src/machines/packages/apt-policy.js';
+} from '../../../src/machines/packages/apt-policy.ts';
 
 const printed = ({ version, priority, isInstalled, inRepository }: Omit<PolicyEntry, 'name'>): string =>
   [

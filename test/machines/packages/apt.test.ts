@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.js';
-import { aptPackages } from '../../../src/machines/packages/apt.js';
-import { type Answer, answeringHost } from './answering-host.js';
+import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.ts';
+import { aptPackages } from '../../../src/machines/packages/apt.ts';
+import { type Answer, answeringHost } from './answering-host.ts';
 
 const aptOf = (...answers: readonly Answer[]) => aptPackages(answeringHost(...answers).host);
 

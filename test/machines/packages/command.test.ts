@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { CheckFailed } from '../../../src/errors.js';
-import { isSameInstance } from '../../../src/machines/broker/broker-service.js';
-import type { CommandTemplates } from '../../../src/machines/packages/command.js';
-import { commandBroker, commandPackages } from '../../../src/machines/packages/command.js';
-import type { Host } from '../../../src/ssh/host.js';
-import { localHost } from '../../../src/ssh/local.js';
-import { answeringHost } from './answering-host.js';
+import { CheckFailed } from '../../../src/errors.ts';
+import { isSameInstance } from '../../../src/machines/broker/broker-service.ts';
+import type { CommandTemplates } from '../../../src/machines/packages/command.ts';
+import { commandBroker, commandPackages } from '../../../src/machines/packages/command.ts';
+import type { Host } from '../../../src/ssh/host.ts';
+import { localHost } from '../../../src/ssh/local.ts';
+import { answeringHost } from './answering-host.ts';
 
 const templates: CommandTemplates = {
   install: ['install', '--on={host}', '{version}'],

@@ -13,10 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { fillTemplate } from '../../../src/machines/packages/command.js';
-import { versionInTag } from '../../../src/machines/packages/image-tag.js';
-import { script } from '../../../src/ssh/script.js';
-import { seeded, textOf } from '../../helpers/properties.js';
+import { fillTemplate } from '../../../src/machines/packages/command.ts';
+import { versionInTag } from '../../../src/machines/packages/image-tag.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { seeded, textOf } from '../../helpers/properties.ts';
 
 function project() {
   const directory = mkdtempSync(join(tmpdir(), 'compose-'));

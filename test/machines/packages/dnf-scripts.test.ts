@@ -2,10 +2,10 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { dnfPackages } from '../../../src/machines/packages/dnf.js';
-import { stageScript, unpackScript } from '../../../src/machines/packages/dnf-scripts.js';
-import { localHost } from '../../../src/ssh/local.js';
-import { transcript } from './dnf-transcript.js';
+import { dnfPackages } from '../../../src/machines/packages/dnf.ts';
+import { stageScript, unpackScript } from '../../../src/machines/packages/dnf-scripts.ts';
+import { localHost } from '../../../src/ssh/local.ts';
+import { transcript } from './dnf-transcript.ts';
 
 // Stubs for the programs that the scripts call. Each records its arguments and prints what the test sets.
 let directory = '';

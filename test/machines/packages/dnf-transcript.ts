@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { Answer } from './answering-host.js';
+import type { Answer } from './answering-host.ts';
 
 /** Reads recorded dnf output: a header with its origin, then lines that begin with `out`, `err` or `code`. */
 export function transcript(name: string): Answer {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.js';
-import { dnfPackages } from '../../../src/machines/packages/dnf.js';
-import { type Answer, answeringHost } from './answering-host.js';
-import { transcript } from './dnf-transcript.js';
+import { CheckFailed, DataError, NotPermitted, Unavailable } from '../../../src/errors.ts';
+import { dnfPackages } from '../../../src/machines/packages/dnf.ts';
+import { type Answer, answeringHost } from './answering-host.ts';
+import { transcript } from './dnf-transcript.ts';
 
 const dnfOf = (...answers: readonly Answer[]) => dnfPackages(answeringHost(...answers).host);
 

@@ -2,9 +2,9 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { detectPackageManager } from '../../../src/machines/packages/package-systems.js';
-import type { Host } from '../../../src/ssh/host.js';
-import { localHost } from '../../../src/ssh/local.js';
+import { detectPackageManager } from '../../../src/machines/packages/package-systems.ts';
+import type { Host } from '../../../src/ssh/host.ts';
+import { localHost } from '../../../src/ssh/local.ts';
 
 let tools: string;
 beforeEach(() => {

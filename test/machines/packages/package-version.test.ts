@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { comparePackageVersions } from '../../../src/machines/packages/package-manager.js';
+import { comparePackageVersions } from '../../../src/machines/packages/package-manager.ts';
 
 // The expected order comes from `dpkg --compare-versions`.
 test.each([

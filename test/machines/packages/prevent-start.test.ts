@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { preventStart } from '../../../src/machines/packages/package-manager.js';
+import { preventStart } from '../../../src/machines/packages/package-manager.ts';
 
 let bin = '';
 beforeEach(() => {

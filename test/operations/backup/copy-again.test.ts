@@ -3,12 +3,12 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { systemClock } from '../../../src/async/clock.js';
-import { archiveOf } from '../../../src/operations/backup/local-copy.js';
-import { dataFile } from '../../../src/runs/backup-files/backup-directory.js';
-import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
-import { downloadArchive, tarCommand } from '../../../src/runs/rolling/backup-step.js';
-import type { ExecOptions } from '../../../src/ssh/host.js';
+import { systemClock } from '../../../src/async/clock.ts';
+import { archiveOf } from '../../../src/operations/backup/local-copy.ts';
+import { dataFile } from '../../../src/runs/backup-files/backup-directory.ts';
+import type { NodeContext } from '../../../src/runs/engine/node-turn.ts';
+import { downloadArchive, tarCommand } from '../../../src/runs/rolling/backup-step.ts';
+import type { ExecOptions } from '../../../src/ssh/host.ts';
 
 const node = 'rabbit@mq1';
 const ownEntries = [node, `${node}-feature_flags`, `${node}-plugins-expand`];

@@ -1,17 +1,17 @@
 import { expect, it, vi } from 'vitest';
-import { expectJoined, fourth, open } from '../add-node-scene.js';
-import { expectReplaced, mq4, open as openReplacement } from '../replace-node-scene.js';
-import { endedOf, type Scene } from '../simulation/scene.js';
-import type { SimulatedQueue } from '../simulation/world.js';
+import { expectJoined, fourth, open } from '../add-node-scene.ts';
+import { expectReplaced, mq4, open as openReplacement } from '../replace-node-scene.ts';
+import { endedOf, type Scene } from '../simulation/scene.ts';
+import type { SimulatedQueue } from '../simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('../simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('../simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const firstQueue = ({ world }: Scene) => world.queues[0] as SimulatedQueue;

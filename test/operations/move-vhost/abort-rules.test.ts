@@ -1,14 +1,14 @@
 import { expect, test, vi } from 'vitest';
-import { reopeningText } from '../../../src/operations/move-vhost/abort.js';
-import { describeReturn } from '../../../src/operations/move-vhost/arrival.js';
-import { leftoverVerdicts } from '../../../src/operations/move-vhost/move-checks.js';
-import type { MoveRecord } from '../../../src/operations/move-vhost/record.js';
-import type { Side } from '../../../src/operations/move-vhost/side.js';
-import { mayHaveFinished, newcomersOf } from '../../../src/operations/move-vhost/standing.js';
-import type { QueueFacts } from '../../../src/queues/rules/queue-facts.js';
-import { fakeApi } from '../../commands/fakes.js';
+import { reopeningText } from '../../../src/operations/move-vhost/abort.ts';
+import { describeReturn } from '../../../src/operations/move-vhost/arrival.ts';
+import { leftoverVerdicts } from '../../../src/operations/move-vhost/move-checks.ts';
+import type { MoveRecord } from '../../../src/operations/move-vhost/record.ts';
+import type { Side } from '../../../src/operations/move-vhost/side.ts';
+import { mayHaveFinished, newcomersOf } from '../../../src/operations/move-vhost/standing.ts';
+import type { QueueFacts } from '../../../src/queues/rules/queue-facts.ts';
+import { fakeApi } from '../../commands/fakes.ts';
 
-vi.mock('../../../src/operations/move-vhost/transfer.js', () => ({
+vi.mock('../../../src/operations/move-vhost/transfer.ts', () => ({
   countQueues: async () => [{ queue: { name: 'orders', type: 'classic' }, ready: 40 }],
 }));
 

@@ -1,17 +1,17 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ManagementApi } from '../../../src/api/management-api.js';
-import { lockedOutForGood } from '../../../src/operations/move-vhost/client-checks.js';
-import { compareDefinitions } from '../../../src/operations/move-vhost/compare.js';
-import { definitionVerdicts } from '../../../src/operations/move-vhost/definition-checks.js';
-import { type Definitions, withRecord } from '../../../src/operations/move-vhost/definitions.js';
-import { targetRisks } from '../../../src/operations/move-vhost/move-checks.js';
-import { portableBinding } from '../../../src/operations/move-vhost/mqtt-sessions.js';
-import type { MoveRecord } from '../../../src/operations/move-vhost/record.js';
-import { targetVerdicts } from '../../../src/operations/move-vhost/target-checks.js';
-import { reachedQueues } from '../../../src/queues/rules/routes.js';
-import { hostsEntering } from '../../../src/runs/vhosts/link-uris.js';
-import { seeded } from '../../helpers/properties.js';
+import type { ManagementApi } from '../../../src/api/management-api.ts';
+import { lockedOutForGood } from '../../../src/operations/move-vhost/client-checks.ts';
+import { compareDefinitions } from '../../../src/operations/move-vhost/compare.ts';
+import { definitionVerdicts } from '../../../src/operations/move-vhost/definition-checks.ts';
+import { type Definitions, withRecord } from '../../../src/operations/move-vhost/definitions.ts';
+import { targetRisks } from '../../../src/operations/move-vhost/move-checks.ts';
+import { portableBinding } from '../../../src/operations/move-vhost/mqtt-sessions.ts';
+import type { MoveRecord } from '../../../src/operations/move-vhost/record.ts';
+import { targetVerdicts } from '../../../src/operations/move-vhost/target-checks.ts';
+import { reachedQueues } from '../../../src/queues/rules/routes.ts';
+import { hostsEntering } from '../../../src/runs/vhosts/link-uris.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 const side = (more: object) =>
   ({

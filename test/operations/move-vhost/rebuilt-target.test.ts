@@ -1,12 +1,12 @@
 import { expect, test, vi } from 'vitest';
-import { planAbort } from '../../../src/operations/move-vhost/abort.js';
-import { fakeApi } from '../../commands/fakes.js';
+import { planAbort } from '../../../src/operations/move-vhost/abort.ts';
+import { fakeApi } from '../../commands/fakes.ts';
 
 const record = {
   ...{ run: 'r', vhost: 'shop', from: 'blue', to: 'green', members: ['rabbit@blue'], peers: ['rabbit@green'] },
   ...{ closed: { since: 0 }, counted: [{ name: 'orders', messages: 5 }], hook: 'begun' },
 };
-vi.mock('../../../src/operations/move-vhost/both-sides.js', () => ({
+vi.mock('../../../src/operations/move-vhost/both-sides.ts', () => ({
   openSource: async (engine: object) => ({
     engine,
     record,
@@ -14,8 +14,8 @@ vi.mock('../../../src/operations/move-vhost/both-sides.js', () => ({
     api: fakeApi({ 'GET feature-flags': [] }),
   }),
 }));
-vi.mock('../../../src/runs/reach/majority-side.js', () => ({ followMajority: async () => {} }));
-vi.mock('../../../src/runs/engine/wait-until.js', () => ({
+vi.mock('../../../src/runs/reach/majority-side.ts', () => ({ followMajority: async () => {} }));
+vi.mock('../../../src/runs/engine/wait-until.ts', () => ({
   withTimeLimit: (_: never, __: never, work: unknown) => work,
 }));
 

@@ -1,12 +1,12 @@
-import { diagnoseNode } from '../../../src/diagnosis/diagnose-node.js';
-import { Unavailable } from '../../../src/errors.js';
-import { SilentMachine } from '../../../src/ssh/connect-failures.js';
-import { openDamagedLog, openDeadReplica, openLostMajority } from '../simulation/disasters.js';
-import { openIncident, repairScript } from '../simulation/incidents.js';
-import { Life } from '../simulation/life.js';
-import { thisSimulatedOwner } from '../simulation/owner.js';
-import { endedOf, openScene, type Scene, series } from '../simulation/scene.js';
-import { simulatedCluster } from '../simulation/simulated-cluster.js';
+import { diagnoseNode } from '../../../src/diagnosis/diagnose-node.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { SilentMachine } from '../../../src/ssh/connect-failures.ts';
+import { openDamagedLog, openDeadReplica, openLostMajority } from '../simulation/disasters.ts';
+import { openIncident, repairScript } from '../simulation/incidents.ts';
+import { Life } from '../simulation/life.ts';
+import { thisSimulatedOwner } from '../simulation/owner.ts';
+import { endedOf, openScene, type Scene, series } from '../simulation/scene.ts';
+import { simulatedCluster } from '../simulation/simulated-cluster.ts';
 import {
   answers,
   anyVersion,
@@ -24,7 +24,7 @@ import {
   row,
   runs,
   sets,
-} from './table.js';
+} from './table.ts';
 
 const newerMember: Cell<Scene> = ['mq2 is newer', runs(mq2, '4.1.2-1'), anyVersion];
 const replicasUnread: Cell<Scene> = ['the running replicas', answers('[Members, Online]'), /could not ask the queues/];

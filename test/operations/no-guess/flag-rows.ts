@@ -1,6 +1,6 @@
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { openScene, type Scene } from '../simulation/scene.js';
-import { closing, hasLogged, inState, losesPower, mq3, type Row, row, runs, sets } from './table.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { openScene, type Scene } from '../simulation/scene.ts';
+import { closing, hasLogged, inState, losesPower, mq3, type Row, row, runs, sets } from './table.ts';
 
 const shape = { old: '3.13.7-1', new: '4.2.5-1', khepri: false };
 

@@ -1,8 +1,8 @@
-import * as adding from '../add-node-scene.js';
-import * as removing from '../remove-node-scene.js';
-import * as replacing from '../replace-node-scene.js';
-import { crash } from '../simulation/machine.js';
-import type { Scene } from '../simulation/scene.js';
+import * as adding from '../add-node-scene.ts';
+import * as removing from '../remove-node-scene.ts';
+import * as replacing from '../replace-node-scene.ts';
+import { crash } from '../simulation/machine.ts';
+import type { Scene } from '../simulation/scene.ts';
 import {
   answers,
   anyVersion,
@@ -19,7 +19,7 @@ import {
   row,
   runs,
   sets,
-} from './table.js';
+} from './table.ts';
 
 const newerMember: Cell<Scene> = ['mq2 is newer', runs(mq2, '4.1.2-1'), anyVersion];
 const secondIsOff: Cell<Scene> = ['mq2 is off', losesPower(mq2), /mq2 (does not answer|is down)/];

@@ -1,15 +1,15 @@
-import type { Queue } from '../../../src/api/queues.js';
-import { CliError, Unavailable } from '../../../src/errors.js';
-import { deleteShards } from '../../../src/operations/sharded-queue/topology.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { bufferOf, removeBuffers } from '../../../src/runs/migration/buffers.js';
-import { removeHolding } from '../../../src/runs/migration/holding.js';
-import type { MigrationRun } from '../../../src/runs/migration/migration-run.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { replaceQueues } from '../../../src/runs/migration/replace.js';
-import { ReplacingBroker } from '../../runs/migration/migration-broker.js';
-import { lockedOut } from '../../runs/migration/migration-scene.js';
-import { mq1, mq2, type Row, row } from './table.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { CliError, Unavailable } from '../../../src/errors.ts';
+import { deleteShards } from '../../../src/operations/sharded-queue/topology.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { bufferOf, removeBuffers } from '../../../src/runs/migration/buffers.ts';
+import { removeHolding } from '../../../src/runs/migration/holding.ts';
+import type { MigrationRun } from '../../../src/runs/migration/migration-run.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { replaceQueues } from '../../../src/runs/migration/replace.ts';
+import { ReplacingBroker } from '../../runs/migration/migration-broker.ts';
+import { lockedOut } from '../../runs/migration/migration-scene.ts';
+import { mq1, mq2, type Row, row } from './table.ts';
 
 /** The queue that a step deletes, as its broker lists it. */
 interface Doomed extends ReturnType<typeof lockedOut> {

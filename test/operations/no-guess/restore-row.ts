@@ -1,19 +1,19 @@
 import { vi } from 'vitest';
-import { CliError } from '../../../src/errors.js';
-import { type OfflineRun, restoreNodes } from '../../../src/operations/restore/offline-steps.js';
-import type { OfflineSurvey } from '../../../src/operations/restore/offline-survey.js';
-import { replaceNodeData } from '../../../src/runs/backup-files/node-data.js';
+import { CliError } from '../../../src/errors.ts';
+import { type OfflineRun, restoreNodes } from '../../../src/operations/restore/offline-steps.ts';
+import type { OfflineSurvey } from '../../../src/operations/restore/offline-survey.ts';
+import { replaceNodeData } from '../../../src/runs/backup-files/node-data.ts';
 import {
   dataLocationScript,
   isRestoredScript,
   listPreviousDataScript,
-} from '../../../src/runs/backup-files/node-data-scripts.js';
-import { script } from '../../../src/ssh/script.js';
-import { Life } from '../simulation/life.js';
-import { thisSimulatedOwner } from '../simulation/owner.js';
-import { openScene, type Scene } from '../simulation/scene.js';
-import { openSimulatedOutsiders, simulatedCluster } from '../simulation/simulated-cluster.js';
-import { answers, closing, losesPower, mq1, mq3, row, runs, sets } from './table.js';
+} from '../../../src/runs/backup-files/node-data-scripts.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { Life } from '../simulation/life.ts';
+import { thisSimulatedOwner } from '../simulation/owner.ts';
+import { openScene, type Scene } from '../simulation/scene.ts';
+import { openSimulatedOutsiders, simulatedCluster } from '../simulation/simulated-cluster.ts';
+import { answers, closing, losesPower, mq1, mq3, row, runs, sets } from './table.ts';
 
 const placesScript = script('runs/backup-files/scripts/data-places.sh');
 

@@ -1,23 +1,23 @@
 // Every step that cannot be undone, and the advice to take one, against four kinds of doubt. A new step gets a row.
 import { describe, expect, it, vi } from 'vitest';
-import { dataRows } from './data-rows.js';
-import { flagRows } from './flag-rows.js';
-import { membershipRows } from './membership-rows.js';
-import { queueRows } from './queue-rows.js';
-import { restoreRow } from './restore-row.js';
-import { type Column, columns, type Row } from './table.js';
+import { dataRows } from './data-rows.ts';
+import { flagRows } from './flag-rows.ts';
+import { membershipRows } from './membership-rows.ts';
+import { queueRows } from './queue-rows.ts';
+import { restoreRow } from './restore-row.ts';
+import { type Column, columns, type Row } from './table.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('../simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('../simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/runs/backup-files/node-data.js', async (original) => ({
-  ...(await original<typeof import('../../../src/runs/backup-files/node-data.js')>()),
+vi.mock('../../../src/runs/backup-files/node-data.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/runs/backup-files/node-data.ts')>()),
   replaceNodeData: vi.fn(),
 }));
 

@@ -1,11 +1,11 @@
 import { onTestFinished } from 'vitest';
-import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
-import type { Output } from '../../../src/ssh/host.js';
-import { powerOff } from '../simulation/machine.js';
-import { type Program, run } from '../simulation/programs.js';
-import { endedOf, type Scene } from '../simulation/scene.js';
-import { ownScripts } from '../simulation/simulated-host.js';
-import type { SimulatedNode } from '../simulation/world.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.ts';
+import type { Output } from '../../../src/ssh/host.ts';
+import { powerOff } from '../simulation/machine.ts';
+import { type Program, run } from '../simulation/programs.ts';
+import { endedOf, type Scene } from '../simulation/scene.ts';
+import { ownScripts } from '../simulation/simulated-host.ts';
+import type { SimulatedNode } from '../simulation/world.ts';
 
 export const columns = {
   versions: 'members on different versions',

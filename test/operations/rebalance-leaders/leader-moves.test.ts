@@ -3,9 +3,9 @@ import {
   movesBetween,
   predictMoves,
   type QueueWithLeader,
-} from '../../../src/operations/rebalance-leaders/leader-moves.js';
-import { outcomeText, previewText } from '../../../src/operations/rebalance-leaders/output.js';
-import { assertBalanced } from '../../../src/operations/rebalance-leaders/procedure.js';
+} from '../../../src/operations/rebalance-leaders/leader-moves.ts';
+import { outcomeText, previewText } from '../../../src/operations/rebalance-leaders/output.ts';
+import { assertBalanced } from '../../../src/operations/rebalance-leaders/procedure.ts';
 
 const nodes = ['a', 'b', 'c'];
 const queue = (name: string, leader: string | undefined, replicas = nodes, messages = 0): QueueWithLeader => ({

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { QueryableMember } from '../../../src/cluster/stored-runs/member.js';
-import { missingFileVerdicts } from '../../../src/operations/restore/missing-files.js';
-import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.js';
-import { localHost } from '../../../src/ssh/local.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { QueryableMember } from '../../../src/cluster/stored-runs/member.ts';
+import { missingFileVerdicts } from '../../../src/operations/restore/missing-files.ts';
+import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.ts';
+import { localHost } from '../../../src/ssh/local.ts';
 
 const run = (argv: readonly string[]) => localHost().run(argv.slice(argv.lastIndexOf('sh')));
 const member = { name: 'rabbit@mq1', node: { name: 'rabbit@mq1', host: { run } } } as unknown as QueryableMember;

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { lackingParts, lackingTypeVerdicts } from '../../../src/operations/restore/moved-parts.js';
-import { type BackedUpNode, hashBackupFile, type Manifest } from '../../../src/runs/backup-files/backup-directory.js';
-import { member } from '../../checks/preflight/surveys.js';
+import { lackingParts, lackingTypeVerdicts } from '../../../src/operations/restore/moved-parts.ts';
+import { type BackedUpNode, hashBackupFile, type Manifest } from '../../../src/runs/backup-files/backup-directory.ts';
+import { member } from '../../checks/preflight/surveys.ts';
 
 const older = { name: 'rabbit@mq1' } as BackedUpNode;
 

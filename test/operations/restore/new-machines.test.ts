@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { StartingNode } from '../../../src/checks/survey/start-order.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { cookieVerdicts, planCookies } from '../../../src/operations/restore/cookies.js';
-import { findUse } from '../../../src/operations/restore/unused-broker.js';
-import { cookieWarnings } from '../../../src/operations/start-cluster/cookies.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { StartingNode } from '../../../src/checks/survey/start-order.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { cookieVerdicts, planCookies } from '../../../src/operations/restore/cookies.ts';
+import { findUse } from '../../../src/operations/restore/unused-broker.ts';
+import { cookieWarnings } from '../../../src/operations/start-cluster/cookies.ts';
 
 const printing = (name: string, stdout = '', code = 0) =>
   ({ name, node: { host: { run: async () => ({ code, stdout, stderr: '' }) } } }) as unknown as Member;

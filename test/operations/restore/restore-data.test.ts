@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { restoreProgressText } from '../../../src/operations/restore/offline.js';
-import { newMemberVerdicts } from '../../../src/operations/restore/offline-survey.js';
-import { Journal, unfinishedRun } from '../../../src/runs/records/journal.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
-import { specs } from '../specs.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import { restoreProgressText } from '../../../src/operations/restore/offline.ts';
+import { newMemberVerdicts } from '../../../src/operations/restore/offline-survey.ts';
+import { Journal, unfinishedRun } from '../../../src/runs/records/journal.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
+import { specs } from '../specs.ts';
 
 it('reports which nodes are restored, and that none may be started', () => {
   const text = restoreProgressText(

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import { previewImport } from '../../../src/definitions/import-preview.js';
-import { hashPassword } from '../../../src/definitions/password-hash.js';
-import { collectBytes, parseDefinitions } from '../../../src/definitions/read-definitions.js';
-import { importPreviewLines, lockoutVerdicts, readBackupDefinitions } from '../../../src/operations/restore/survey.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import { previewImport } from '../../../src/definitions/import-preview.ts';
+import { hashPassword } from '../../../src/definitions/password-hash.ts';
+import { collectBytes, parseDefinitions } from '../../../src/definitions/read-definitions.ts';
+import { importPreviewLines, lockoutVerdicts, readBackupDefinitions } from '../../../src/operations/restore/survey.ts';
 
 const boss = { name: 'boss', password_hash: 'one', tags: ['administrator'] };
 const other = { name: 'other', password_hash: 'one', tags: ['administrator'] };

@@ -1,19 +1,19 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { Queue } from '../../../src/api/queues.js';
-import { planRetries } from '../../../src/operations/rolling-upgrade/keep-retries.js';
-import { deliveryLimitOf } from '../../../src/queues/rules/delivery-limit.js';
-import { policyDefinitionOf } from '../../../src/queues/rules/policy.js';
-import { fakeApi } from '../../commands/fakes.js';
-import { machineOf } from '../simulation/restart-work.js';
-import { endedOf, openScene, statesOf } from '../simulation/scene.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { planRetries } from '../../../src/operations/rolling-upgrade/keep-retries.ts';
+import { deliveryLimitOf } from '../../../src/queues/rules/delivery-limit.ts';
+import { policyDefinitionOf } from '../../../src/queues/rules/policy.ts';
+import { fakeApi } from '../../commands/fakes.ts';
+import { machineOf } from '../simulation/restart-work.ts';
+import { endedOf, openScene, statesOf } from '../simulation/scene.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 describe('the policies that keep the retries', () => {

@@ -1,18 +1,18 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { machineOf } from '../simulation/restart-work.js';
-import { endedOf, openScene, type SceneOptions, statesOf } from '../simulation/scene.js';
-import type { SimulatedNode } from '../simulation/world.js';
+import { machineOf } from '../simulation/restart-work.ts';
+import { endedOf, openScene, type SceneOptions, statesOf } from '../simulation/scene.ts';
+import type { SimulatedNode } from '../simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
-  openOutsiders: (await import('../simulation/simulated-cluster.js')).openSimulatedOutsiders,
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.ts')).openSimulatedMembers,
+  openOutsiders: (await import('../simulation/simulated-cluster.ts')).openSimulatedOutsiders,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 /** With `meanwhile`, all nodes lack these once the first one starts. */

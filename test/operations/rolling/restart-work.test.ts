@@ -1,25 +1,25 @@
 import { readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
-import { runsTier } from '../../runner/tiers.js';
-import { killedAtAnyStep } from '../simulation/killed-at-any-step.js';
-import { crash, powerOff, powerOn } from '../simulation/machine.js';
-import { machineOf } from '../simulation/restart-work.js';
-import { endedOf, openScene, type Scene, statesOf } from '../simulation/scene.js';
-import { serves } from '../simulation/world.js';
-import type { AnyOptions } from '../specs.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { killedAtAnyStep } from '../simulation/killed-at-any-step.ts';
+import { crash, powerOff, powerOn } from '../simulation/machine.ts';
+import { machineOf } from '../simulation/restart-work.ts';
+import { endedOf, openScene, type Scene, statesOf } from '../simulation/scene.ts';
+import { serves } from '../simulation/world.ts';
+import type { AnyOptions } from '../specs.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/checks/machine/machine-inspection.js', async (original) => ({
-  ...(await original<typeof import('../../../src/checks/machine/machine-inspection.js')>()),
+vi.mock('../../../src/checks/machine/machine-inspection.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/checks/machine/machine-inspection.ts')>()),
   readLogTail: async () => 'BOOT FAILED\nrefused: Hunter-2\n',
 }));
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { rollbackCommands } from '../../../src/runs/rolling/rollback.js';
+import { rollbackCommands } from '../../../src/runs/rolling/rollback.ts';
 
 const reinstall = ['apt-get', 'install', 'rabbitmq-server=4.0.5-5'];
 const node = { name: 'rabbit@mq1', from: '4.0.5', candidate: '4.0.9-1', packages: [] };

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { messageOf } from '../../../src/checks/finding.js';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { SettingsOnNode } from '../../../src/checks/survey/next-boot.js';
-import { restartOptionsOf } from '../../../src/operations/rolling-restart/options.js';
-import { compareSettings } from '../../../src/operations/rolling-restart/settings-plan.js';
+import { messageOf } from '../../../src/checks/finding.ts';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { SettingsOnNode } from '../../../src/checks/survey/next-boot.ts';
+import { restartOptionsOf } from '../../../src/operations/rolling-restart/options.ts';
+import { compareSettings } from '../../../src/operations/rolling-restart/settings-plan.ts';
 
 const nodeWith = (files: Readonly<Record<string, string>>, more: Partial<SettingsOnNode> = {}): SettingsOnNode => ({
   ...{ main: '/e/rabbitmq', more: '/e/conf.d/*.conf', advanced: '/e/advanced.config', links: [] },

@@ -1,25 +1,25 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { machineOf } from '../simulation/restart-work.js';
-import { endedOf, openScene, statesOf } from '../simulation/scene.js';
-import { serves, versionOf } from '../simulation/world.js';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { machineOf } from '../simulation/restart-work.ts';
+import { endedOf, openScene, statesOf } from '../simulation/scene.ts';
+import { serves, versionOf } from '../simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/checks/machine/machine-inspection.js', async (original) => ({
-  ...(await original<typeof import('../../../src/checks/machine/machine-inspection.js')>()),
+vi.mock('../../../src/checks/machine/machine-inspection.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/checks/machine/machine-inspection.ts')>()),
   readLogTail: async () => 'BOOT FAILED\nrefused: Hunter-2\n',
 }));
 
-vi.mock('../../../src/runs/trial/upgrade-trial.js', () => ({
+vi.mock('../../../src/runs/trial/upgrade-trial.ts', () => ({
   missingTrialWarnings: async () => [],
   // Like the real trial, it needs the local file.
   passTrial: async ({ plan }: Engine) => void (plan.options.trial && readFileSync(plan.options.put ?? '')),

@@ -1,12 +1,12 @@
-import { asRecord } from '../../../src/api/shapes.js';
-import { compareVersions } from '../../../src/versions/capabilities.js';
-import { newestAnswer } from '../../api/recordings.js';
-import { healthCheck } from './health-checks.js';
-import { changeReplica } from './membership-tools.js';
-import { fillMirrors } from './queues.js';
-import { majorityOf } from './replicas.js';
-import { isRelaxed } from './restart-work.js';
-import { type SimulatedNode, serves, versionOf, type World } from './world.js';
+import { asRecord } from '../../../src/api/shapes.ts';
+import { compareVersions } from '../../../src/versions/capabilities.ts';
+import { newestAnswer } from '../../api/recordings.ts';
+import { healthCheck } from './health-checks.ts';
+import { changeReplica } from './membership-tools.ts';
+import { fillMirrors } from './queues.ts';
+import { majorityOf } from './replicas.ts';
+import { isRelaxed } from './restart-work.ts';
+import { type SimulatedNode, serves, versionOf, type World } from './world.ts';
 
 /** A broker's HTTP response. */
 export interface Answer {

@@ -1,16 +1,16 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockParameter, lockRecordOf } from '../../../src/cluster/stored-runs/lock-record.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { restartCrashedBrokers, scheduleFaults } from './faults.js';
-import { checkAborted, checkDone, checkJournal, type Held } from './final-checks.js';
-import type { Fate } from './life.js';
-import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.js';
-import { type Random, random } from './random.js';
-import { makeOptions, makeWorld } from './scenario.js';
-import { Timeline } from './timeline.js';
-import type { World } from './world.js';
+import { lockParameter, lockRecordOf } from '../../../src/cluster/stored-runs/lock-record.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import { restartCrashedBrokers, scheduleFaults } from './faults.ts';
+import { checkAborted, checkDone, checkJournal, type Held } from './final-checks.ts';
+import type { Fate } from './life.ts';
+import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.ts';
+import { type Random, random } from './random.ts';
+import { makeOptions, makeWorld } from './scenario.ts';
+import { Timeline } from './timeline.ts';
+import type { World } from './world.ts';
 
 /** The result of one schedule. */
 export interface Outcome {

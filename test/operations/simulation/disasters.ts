@@ -1,13 +1,13 @@
 // Damaged Raft data and a lost majority on the last of three nodes.
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { SilentMachine } from '../../../src/ssh/connect-failures.js';
-import { broken, repairScript, scriptsOf } from './incidents.js';
-import { crash } from './machine.js';
-import type { Program } from './programs.js';
-import { openScene, type Scene } from './scene.js';
-import { ownScripts } from './simulated-host.js';
-import type { SimulatedQueue } from './world.js';
+import { SilentMachine } from '../../../src/ssh/connect-failures.ts';
+import { broken, repairScript, scriptsOf } from './incidents.ts';
+import { crash } from './machine.ts';
+import type { Program } from './programs.ts';
+import { openScene, type Scene } from './scene.ts';
+import { ownScripts } from './simulated-host.ts';
+import type { SimulatedQueue } from './world.ts';
 
 export const others = ['rabbit@mq1', 'rabbit@mq2'];
 const failedBoot = readFileSync(new URL('../../fixtures/crashes/damaged-wal.txt', import.meta.url), 'utf8');

@@ -1,16 +1,16 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import { checkAborted, checkDone } from './final-checks.js';
-import { finishKilledRun } from './killed-at-any-step.js';
-import { openScene, patch, type Scene, type SceneOptions, series } from './scene.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { checkAborted, checkDone } from './final-checks.ts';
+import { finishKilledRun } from './killed-at-any-step.ts';
+import { openScene, patch, type Scene, type SceneOptions, series } from './scene.ts';
 
-vi.mock('node:fs/promises', () => import('./files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('./files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./owner.ts')).thisSimulatedOwner,
 }));
 
 const held = new Map(['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'].map((name) => [name, false]));

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { endedOf, type Scene } from './scene.js';
+import { endedOf, type Scene } from './scene.ts';
 
 /** Expects a blocked run: all nodes are unchanged and no lock is held. */
 export async function expectRefused(scene: Scene): Promise<void> {

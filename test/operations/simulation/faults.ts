@@ -1,8 +1,8 @@
-import { asRecord } from '../../../src/api/shapes.js';
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import { crash, powerOff, powerOn, startBroker } from './machine.js';
-import type { Random } from './random.js';
-import { type Mishap, type SimulatedNode, serves, type World } from './world.js';
+import { asRecord } from '../../../src/api/shapes.ts';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { crash, powerOff, powerOn, startBroker } from './machine.ts';
+import type { Random } from './random.ts';
+import { type Mishap, type SimulatedNode, serves, type World } from './world.ts';
 
 /** Starts the fault and returns the function that ends it. */
 type Fault = (world: World, node: SimulatedNode, random: Random) => () => void;

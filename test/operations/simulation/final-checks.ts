@@ -1,9 +1,9 @@
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import type { NodePlan } from '../../../src/runs/records/plan.js';
-import type { Ending } from './operator.js';
-import { type SimulatedNode, serves, type World } from './world.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import type { NodePlan } from '../../../src/runs/records/plan.ts';
+import type { Ending } from './operator.ts';
+import { type SimulatedNode, serves, type World } from './world.ts';
 
 /** For each node, whether its packages were held before the run. */
 export type Held = ReadonlyMap<string, boolean>;

@@ -1,6 +1,6 @@
-import { type Answer, notFound, ok } from './answers.js';
-import { entryOf, mirrorCriticalOn, quorumCriticalOn } from './queues.js';
-import type { SimulatedNode, World } from './world.js';
+import { type Answer, notFound, ok } from './answers.ts';
+import { entryOf, mirrorCriticalOn, quorumCriticalOn } from './queues.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 /** A node's answer to a health check. `since` returns true if the node runs the given version or a later one. */
 export function healthCheck(

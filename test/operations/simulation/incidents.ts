@@ -1,15 +1,15 @@
 // The incidents that repair-node remedies, and the scripts that show and change a node's data.
-import { diagnoseNode } from '../../../src/diagnosis/diagnose-node.js';
-import { script } from '../../../src/ssh/script.js';
-import { Life } from './life.js';
-import { crash } from './machine.js';
-import { dataOf } from './machine-answers.js';
-import { thisSimulatedOwner } from './owner.js';
-import { type Program, run } from './programs.js';
-import { openScene, patch, type Scene } from './scene.js';
-import { simulatedCluster } from './simulated-cluster.js';
-import { ownScripts } from './simulated-host.js';
-import type { SimulatedNode, World } from './world.js';
+import { diagnoseNode } from '../../../src/diagnosis/diagnose-node.ts';
+import { script } from '../../../src/ssh/script.ts';
+import { Life } from './life.ts';
+import { crash } from './machine.ts';
+import { dataOf } from './machine-answers.ts';
+import { thisSimulatedOwner } from './owner.ts';
+import { type Program, run } from './programs.ts';
+import { openScene, patch, type Scene } from './scene.ts';
+import { simulatedCluster } from './simulated-cluster.ts';
+import { ownScripts } from './simulated-host.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 export type SimulatedCause = 'stopped' | 'partitioned' | 'forgotten' | 'empty';
 

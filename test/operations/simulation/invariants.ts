@@ -1,5 +1,5 @@
-import { majorityOf } from './replicas.js';
-import { type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
+import { majorityOf } from './replicas.ts';
+import { type SimulatedNode, type SimulatedQueue, serves, type World } from './world.ts';
 
 /**
  * rabbitctl cannot notice a change that happens within this many ms before its action. Simulated responses take less

@@ -1,8 +1,8 @@
-import { stopScript } from '../../../src/machines/broker/broker-service.js';
-import { toolInstalls, toolStops } from './invariants.js';
-import { later, startBroker, stopBroker } from './machine.js';
-import { isHook, runHook } from './restart-work.js';
-import type { SimulatedJob, SimulatedNode, World } from './world.js';
+import { stopScript } from '../../../src/machines/broker/broker-service.ts';
+import { toolInstalls, toolStops } from './invariants.ts';
+import { later, startBroker, stopBroker } from './machine.ts';
+import { isHook, runHook } from './restart-work.ts';
+import type { SimulatedJob, SimulatedNode, World } from './world.ts';
 
 /** The simulated installer. Its arguments are `install VERSION` or `restore VERSION`. */
 export const installer = 'simulated-packages';

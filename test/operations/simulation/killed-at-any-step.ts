@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import type { Action, Desk } from './operator.js';
-import type { Scene } from './scene.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import type { Action, Desk } from './operator.ts';
+import type { Scene } from './scene.ts';
 
 /**
  * Checks that a run killed at any step can be resumed safely, from this or another machine. One in every `stride`

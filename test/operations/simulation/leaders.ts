@@ -1,5 +1,5 @@
-import { majorityOf } from './replicas.js';
-import { type SimulatedQueue, serves, type World } from './world.js';
+import { majorityOf } from './replicas.ts';
+import { type SimulatedQueue, serves, type World } from './world.ts';
 
 /** Elects a new leader, if possible, for a queue whose leader is out of service. */
 export function electLeader(world: World, queue: SimulatedQueue): void {

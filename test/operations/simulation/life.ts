@@ -1,10 +1,10 @@
-import type { Clock } from '../../../src/async/clock.js';
-import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.js';
-import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
-import { Unavailable, UsageError } from '../../../src/errors.js';
-import type { ChangedOptions } from '../../../src/runs/runner/changed-options.js';
-import type { Random } from './random.js';
-import type { Timeline } from './timeline.js';
+import type { Clock } from '../../../src/async/clock.ts';
+import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.ts';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.ts';
+import { Unavailable, UsageError } from '../../../src/errors.ts';
+import type { ChangedOptions } from '../../../src/runs/runner/changed-options.ts';
+import type { Random } from './random.ts';
+import type { Timeline } from './timeline.ts';
 
 /** The rabbitctl process has died: its pending calls never return. */
 export class Killed extends Error {

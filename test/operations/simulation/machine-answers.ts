@@ -1,6 +1,6 @@
 // What the engine's scripts print about a simulated machine.
-import { printSections } from '../../../src/runs/trial/broker-setup.js';
-import type { SimulatedNode, World } from './world.js';
+import { printSections } from '../../../src/runs/trial/broker-setup.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 const pauseMinority = 'cluster_partition_handling = pause_minority\n';
 

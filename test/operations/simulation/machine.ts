@@ -1,5 +1,5 @@
-import { majorityOf } from './replicas.js';
-import type { SimulatedNode, World } from './world.js';
+import { majorityOf } from './replicas.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 // The behaviour of machines and brokers that is independent of rabbitctl.
 

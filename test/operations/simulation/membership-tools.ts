@@ -1,7 +1,7 @@
-import type { Output } from '../../../src/ssh/host.js';
-import { majorityOf } from './replicas.js';
-import type { Begun } from './simulated-host.js';
-import { type SimulatedNode, serves, type World } from './world.js';
+import type { Output } from '../../../src/ssh/host.ts';
+import { majorityOf } from './replicas.ts';
+import type { Begun } from './simulated-host.ts';
+import { type SimulatedNode, serves, type World } from './world.ts';
 
 /** The commands that join or remove a node. */
 export const membershipCommands: ReadonlySet<string> = new Set([

@@ -1,4 +1,4 @@
-import type { SimulatedNode } from './world.js';
+import type { SimulatedNode } from './world.ts';
 
 /** A node that has been in service for a long time. */
 export function newNode(name: string, version: string, now: number): SimulatedNode {

@@ -1,24 +1,24 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { CliError } from '../../../src/errors.js';
-import { survivorSpec } from '../../../src/operations/repair-node/spec.js';
-import { currentUpgradeKind } from '../../../src/operations/upgrade-via/upgrade-specs.js';
-import type { RunConsole } from '../../../src/runs/engine/engine.js';
-import type { OperationSpec } from '../../../src/runs/engine/operation-spec.js';
-import { withStoppedNode } from '../../../src/runs/lock/only-node.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import { programsOf } from '../../../src/runs/records/withheld-programs.js';
-import { abortRun } from '../../../src/runs/runner/abort-run.js';
-import { type ChangedOptions, nothingChanged } from '../../../src/runs/runner/changed-options.js';
-import { resumeRun } from '../../../src/runs/runner/resume-run.js';
-import { showPlan, startRun } from '../../../src/runs/runner/start-run.js';
-import { showStatus } from '../../../src/runs/runner/status.js';
-import { specs } from '../specs.js';
-import { type Fate, Killed, Life } from './life.js';
-import { setOwner } from './owner.js';
-import { simulatedCluster } from './simulated-cluster.js';
-import type { World } from './world.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { CliError } from '../../../src/errors.ts';
+import { survivorSpec } from '../../../src/operations/repair-node/spec.ts';
+import { currentUpgradeKind } from '../../../src/operations/upgrade-via/upgrade-specs.ts';
+import type { RunConsole } from '../../../src/runs/engine/engine.ts';
+import type { OperationSpec } from '../../../src/runs/engine/operation-spec.ts';
+import { withStoppedNode } from '../../../src/runs/lock/only-node.ts';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import { programsOf } from '../../../src/runs/records/withheld-programs.ts';
+import { abortRun } from '../../../src/runs/runner/abort-run.ts';
+import { type ChangedOptions, nothingChanged } from '../../../src/runs/runner/changed-options.ts';
+import { resumeRun } from '../../../src/runs/runner/resume-run.ts';
+import { showPlan, startRun } from '../../../src/runs/runner/start-run.ts';
+import { showStatus } from '../../../src/runs/runner/status.ts';
+import { specs } from '../specs.ts';
+import { type Fate, Killed, Life } from './life.ts';
+import { setOwner } from './owner.ts';
+import { simulatedCluster } from './simulated-cluster.ts';
+import type { World } from './world.ts';
 
 /** An operator's machine, with its local state. */
 export interface Desk {

@@ -1,11 +1,11 @@
-import type { Output } from '../../../src/ssh/host.js';
-import { compareVersions } from '../../../src/versions/capabilities.js';
-import { toolTakesOut } from './invariants.js';
-import { changeMembership, changeReplica, membershipCommands } from './membership-tools.js';
-import { mirrorCriticalOn, quorumCriticalOn } from './queues.js';
-import { machineOf } from './restart-work.js';
-import type { Begun } from './simulated-host.js';
-import { type SimulatedNode, serves, versionOf, type World } from './world.js';
+import type { Output } from '../../../src/ssh/host.ts';
+import { compareVersions } from '../../../src/versions/capabilities.ts';
+import { toolTakesOut } from './invariants.ts';
+import { changeMembership, changeReplica, membershipCommands } from './membership-tools.ts';
+import { mirrorCriticalOn, quorumCriticalOn } from './queues.ts';
+import { machineOf } from './restart-work.ts';
+import type { Begun } from './simulated-host.ts';
+import { type SimulatedNode, serves, versionOf, type World } from './world.ts';
 
 /** The node tool commands that the engine calls. */
 export function runOwnTool(

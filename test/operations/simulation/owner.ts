@@ -1,4 +1,4 @@
-import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.js';
+import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.ts';
 
 let present: LockRecord['owner'] = { user: 'nobody', host: 'nowhere', pid: 0 };
 

@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
-import { refusalsScript } from '../../../src/checks/applications/read-refusals.js';
-import { asKeeperScript, probeScript } from '../../../src/machines/broker/broker-scripts.js';
-import { stopScript } from '../../../src/machines/broker/broker-service.js';
-import { pluginChangeScript, toolScript } from '../../../src/machines/broker/tool-script.js';
-import { rabbitVersion } from '../../../src/machines/packages/package-manager.js';
-import { outageLockScript } from '../../../src/runs/lock/outage-lock.js';
-import type { Output } from '../../../src/ssh/host.js';
-import { asOwnerScript, asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.js';
-import { toolStops } from './invariants.js';
-import { beginJob, installer } from './jobs.js';
-import { stopBroker } from './machine.js';
-import { dataOf, machineFacts, probed, settingsOnDisk, shown } from './machine-answers.js';
-import { runOwnTool } from './own-tools.js';
-import { restartScripts } from './restart-work.js';
-import type { Begun } from './simulated-host.js';
-import type { SimulatedNode, World } from './world.js';
+import { refusalsScript } from '../../../src/checks/applications/read-refusals.ts';
+import { asKeeperScript, probeScript } from '../../../src/machines/broker/broker-scripts.ts';
+import { stopScript } from '../../../src/machines/broker/broker-service.ts';
+import { pluginChangeScript, toolScript } from '../../../src/machines/broker/tool-script.ts';
+import { rabbitVersion } from '../../../src/machines/packages/package-manager.ts';
+import { outageLockScript } from '../../../src/runs/lock/outage-lock.ts';
+import type { Output } from '../../../src/ssh/host.ts';
+import { asOwnerScript, asRabbitmqScript, asRootScript } from '../../../src/ssh/sudo.ts';
+import { toolStops } from './invariants.ts';
+import { beginJob, installer } from './jobs.ts';
+import { stopBroker } from './machine.ts';
+import { dataOf, machineFacts, probed, settingsOnDisk, shown } from './machine-answers.ts';
+import { runOwnTool } from './own-tools.ts';
+import { restartScripts } from './restart-work.ts';
+import type { Begun } from './simulated-host.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 export type Program = (
   world: World,

@@ -1,6 +1,6 @@
-import type { Random } from './random.js';
-import { majorityOf, replicasOf } from './replicas.js';
-import { type SimulatedNode, type SimulatedQueue, serves, type World } from './world.js';
+import type { Random } from './random.ts';
+import { majorityOf, replicasOf } from './replicas.ts';
+import { type SimulatedNode, type SimulatedQueue, serves, type World } from './world.ts';
 
 /** Creates a few queues of each type, spread over the nodes. */
 export function makeQueues(world: World, random: Random): void {

@@ -1,4 +1,4 @@
-import type { SimulatedQueue, World } from './world.js';
+import type { SimulatedQueue, World } from './world.ts';
 
 /** Members whose replica counts: they run, are not drained, and have caught up. */
 export function replicasOf(world: World, queue: SimulatedQueue): readonly string[] {

@@ -1,22 +1,22 @@
 // The scripts of a restart that patches, reboots or reconfigures a machine.
 
-import { settingsScript } from '../../../src/checks/survey/next-boot.js';
-import { addSettingsScript } from '../../../src/operations/rolling-restart/add-settings.js';
-import { hookScript, rebootScript } from '../../../src/operations/rolling-restart/patch-and-reboot.js';
+import { settingsScript } from '../../../src/checks/survey/next-boot.ts';
+import { addSettingsScript } from '../../../src/operations/rolling-restart/add-settings.ts';
+import { hookScript, rebootScript } from '../../../src/operations/rolling-restart/patch-and-reboot.ts';
 import {
   keepScript,
   putBackScript,
   putScript,
   readFilesScript,
-} from '../../../src/operations/rolling-restart/put-settings.js';
-import { identityScript } from '../../../src/operations/rolling-restart/reboot-check.js';
-import { changesScript } from '../../../src/operations/rolling-restart/restart-reasons.js';
-import { endScript, prepareScript, readScript } from '../../../src/operations/rolling-restart/restart-record.js';
-import { printSections } from '../../../src/runs/trial/broker-setup.js';
-import { later, powerOff, powerOn } from './machine.js';
-import { settingsOnDisk } from './machine-answers.js';
-import type { Program } from './programs.js';
-import type { SimulatedNode, World } from './world.js';
+} from '../../../src/operations/rolling-restart/put-settings.ts';
+import { identityScript } from '../../../src/operations/rolling-restart/reboot-check.ts';
+import { changesScript } from '../../../src/operations/rolling-restart/restart-reasons.ts';
+import { endScript, prepareScript, readScript } from '../../../src/operations/rolling-restart/restart-record.ts';
+import { printSections } from '../../../src/runs/trial/broker-setup.ts';
+import { later, powerOff, powerOn } from './machine.ts';
+import { settingsOnDisk } from './machine-answers.ts';
+import type { Program } from './programs.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 /** What these scripts see of a machine. It lasts through a reboot. */
 export interface Machine {

@@ -2,21 +2,21 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { campaign } from './campaign.js';
+import { campaign } from './campaign.ts';
 
-vi.mock('node:fs/promises', () => import('./files-at-once.js'));
+vi.mock('node:fs/promises', () => import('./files-at-once.ts'));
 // Verifying an archive takes real time, during which simulated time would run on. test/operations/backup tests the real
 // check.
-vi.mock('../../../src/runs/backup-files/verify.js', async (original) => ({
-  ...(await original<typeof import('../../../src/runs/backup-files/verify.js')>()),
+vi.mock('../../../src/runs/backup-files/verify.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/runs/backup-files/verify.ts')>()),
   readData: async () => true,
 }));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('./simulated-cluster.js')).openSimulatedMembers,
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('./simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('./owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('./owner.ts')).thisSimulatedOwner,
 }));
 
 // The schedules are fixed, so a failure points to a code change. RABBITCTL_SEED=… sets the first seed (`new`: any).

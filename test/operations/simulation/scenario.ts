@@ -1,8 +1,8 @@
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { makeQueues } from './queues.js';
-import type { Random } from './random.js';
-import type { Timeline } from './timeline.js';
-import { World, type WorldShape } from './world.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { makeQueues } from './queues.ts';
+import type { Random } from './random.ts';
+import type { Timeline } from './timeline.ts';
+import { World, type WorldShape } from './world.ts';
 
 /** Upgrade paths that differ in health checks, maintenance mode over HTTP, mirrors, Khepri and series. */
 const shapes: readonly WorldShape[] = [

@@ -1,16 +1,16 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isUpgrade } from '../../../src/cluster/stored-runs/run-kind.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import type { AnyOptions } from '../specs.js';
-import type { Fate } from './life.js';
-import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.js';
-import { makeQueues } from './queues.js';
-import { random } from './random.js';
-import { Timeline } from './timeline.js';
-import { World, type WorldShape } from './world.js';
+import { isUpgrade } from '../../../src/cluster/stored-runs/run-kind.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import type { AnyOptions } from '../specs.ts';
+import type { Fate } from './life.ts';
+import { type Action, type Desk, type Ending, leaveDeadLocks, useTool } from './operator.ts';
+import { makeQueues } from './queues.ts';
+import { random } from './random.ts';
+import { Timeline } from './timeline.ts';
+import { World, type WorldShape } from './world.ts';
 
 /** A cluster without random faults, and two operator machines (desks). */
 export interface Scene {

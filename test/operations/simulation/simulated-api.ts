@@ -1,11 +1,11 @@
-import { ApiUnavailable } from '../../../src/api/errors.js';
-import type { ManagementApi, RequestOptions } from '../../../src/api/management-api.js';
-import { explainRefusal } from '../../../src/api/status-errors.js';
-import { TimedOut } from '../../../src/errors.js';
-import { itemsByRequest } from '../../helpers/items-by-request.js';
-import { answerOf } from './answers.js';
-import type { Life } from './life.js';
-import { type SimulatedNode, serves, type World } from './world.js';
+import { ApiUnavailable } from '../../../src/api/errors.ts';
+import type { ManagementApi, RequestOptions } from '../../../src/api/management-api.ts';
+import { explainRefusal } from '../../../src/api/status-errors.ts';
+import { TimedOut } from '../../../src/errors.ts';
+import { itemsByRequest } from '../../helpers/items-by-request.ts';
+import { answerOf } from './answers.ts';
+import type { Life } from './life.ts';
+import { type SimulatedNode, serves, type World } from './world.ts';
 
 /** The default request timeout in ms, as the rolling commands set it for the real client. */
 const defaultTimeout = 30_000;

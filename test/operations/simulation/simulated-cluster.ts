@@ -1,15 +1,15 @@
-import type { Cluster, Node } from '../../../src/cluster/cluster.js';
-import { memberNames } from '../../../src/cluster/discovery.js';
-import { FailoverApi } from '../../../src/cluster/failover-api.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { nodeBroker } from '../../../src/machines/broker/broker-service.js';
-import { systemdLauncher } from '../../../src/ssh/launcher.js';
-import { withTool } from '../../cluster/with-tool.js';
-import type { Life } from './life.js';
-import { simulatedApi } from './simulated-api.js';
-import { simulatedHost } from './simulated-host.js';
-import { simulatedPackages } from './simulated-packages.js';
-import type { SimulatedNode, World, WorldShape } from './world.js';
+import type { Cluster, Node } from '../../../src/cluster/cluster.ts';
+import { memberNames } from '../../../src/cluster/discovery.ts';
+import { FailoverApi } from '../../../src/cluster/failover-api.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { nodeBroker } from '../../../src/machines/broker/broker-service.ts';
+import { systemdLauncher } from '../../../src/ssh/launcher.ts';
+import { withTool } from '../../cluster/with-tool.ts';
+import type { Life } from './life.ts';
+import { simulatedApi } from './simulated-api.ts';
+import { simulatedHost } from './simulated-host.ts';
+import { simulatedPackages } from './simulated-packages.ts';
+import type { SimulatedNode, World, WorldShape } from './world.ts';
 
 /** The cluster as one rabbitctl process sees it. */
 export function simulatedCluster(world: World, life: Life): Cluster {

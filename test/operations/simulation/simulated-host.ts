@@ -1,8 +1,8 @@
-import { Interrupted, TimedOut, Unavailable } from '../../../src/errors.js';
-import type { ExecOptions, Host, Output } from '../../../src/ssh/host.js';
-import type { Life } from './life.js';
-import { type Program, run } from './programs.js';
-import type { SimulatedNode, World } from './world.js';
+import { Interrupted, TimedOut, Unavailable } from '../../../src/errors.ts';
+import type { ExecOptions, Host, Output } from '../../../src/ssh/host.ts';
+import type { Life } from './life.ts';
+import { type Program, run } from './programs.ts';
+import type { SimulatedNode, World } from './world.ts';
 
 /** A started program: its effects have begun, and it exits with `output` after `ms`. */
 export interface Begun {

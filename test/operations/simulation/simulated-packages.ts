@@ -1,13 +1,13 @@
-import { CheckFailed, DataError } from '../../../src/errors.js';
+import { CheckFailed, DataError } from '../../../src/errors.ts';
 import {
   findVersion,
   type InstalledPackages,
   type PackageManager,
-} from '../../../src/machines/packages/package-manager.js';
-import type { Host } from '../../../src/ssh/host.js';
-import { runAsRoot } from '../../../src/ssh/sudo.js';
-import { installer } from './jobs.js';
-import type { SimulatedNode, WorldShape } from './world.js';
+} from '../../../src/machines/packages/package-manager.ts';
+import type { Host } from '../../../src/ssh/host.ts';
+import { runAsRoot } from '../../../src/ssh/sudo.ts';
+import { installer } from './jobs.ts';
+import type { SimulatedNode, WorldShape } from './world.ts';
 
 /** A simulated package manager with one package. A half-installed package has no version. */
 export function simulatedPackages(host: Host, shape: WorldShape | undefined): PackageManager {

@@ -1,9 +1,9 @@
-import { rabbitVersion } from '../../../src/machines/packages/package-manager.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import { electLeader } from './leaders.js';
-import { newNode } from './new-node.js';
-import type { Random } from './random.js';
-import type { Timeline } from './timeline.js';
+import { rabbitVersion } from '../../../src/machines/packages/package-manager.ts';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import { electLeader } from './leaders.ts';
+import { newNode } from './new-node.ts';
+import type { Random } from './random.ts';
+import type { Timeline } from './timeline.ts';
 
 /** A process of the broker. */
 export interface Broker {

@@ -1,18 +1,18 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Locked } from '../../../src/errors.js';
-import { restoredOrder } from '../../../src/operations/start-cluster/after-restore.js';
-import { startBroker } from '../simulation/machine.js';
-import { endedOf, openScene, type Scene } from '../simulation/scene.js';
-import { serves } from '../simulation/world.js';
+import { Locked } from '../../../src/errors.ts';
+import { restoredOrder } from '../../../src/operations/start-cluster/after-restore.ts';
+import { startBroker } from '../simulation/machine.ts';
+import { endedOf, openScene, type Scene } from '../simulation/scene.ts';
+import { serves } from '../simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => {
-  const cluster = await import('../simulation/simulated-cluster.js');
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => {
+  const cluster = await import('../simulation/simulated-cluster.ts');
   return { openMembers: cluster.openSimulatedMembers, openOutsiders: cluster.openSimulatedOutsiders };
 });
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const [mq1, mq2, mq3, mq4, mq5] = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3', 'rabbit@mq4', 'rabbit@mq5'] as const;

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import { endedOf, type Scene } from '../simulation/scene.js';
-import { versionsIn } from './way-scene.js';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { endedOf, type Scene } from '../simulation/scene.ts';
+import { versionsIn } from './way-scene.ts';
 
 /** Kills an upgrade in several hops at one in every `stride` steps, and finishes it from either machine. */
 export async function killWayAtAnyStep(open: () => Scene, stride: number): Promise<void> {

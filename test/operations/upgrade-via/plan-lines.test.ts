@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { Verdict } from '../../../src/checks/preflight/verdict.js';
-import { condense } from '../../../src/operations/upgrade-via/condense.js';
-import { planLines, type WayFacts } from '../../../src/operations/upgrade-via/plan-lines.js';
-import { whatRemains } from '../../../src/operations/upgrade-via/remains.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
-import type { WayStep } from '../../../src/runs/records/way.js';
-import { api, upgradeTo, verdictLines } from '../../checks/preflight/surveys.js';
+import type { Verdict } from '../../../src/checks/preflight/verdict.ts';
+import { condense } from '../../../src/operations/upgrade-via/condense.ts';
+import { planLines, type WayFacts } from '../../../src/operations/upgrade-via/plan-lines.ts';
+import { whatRemains } from '../../../src/operations/upgrade-via/remains.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
+import type { WayStep } from '../../../src/runs/records/way.ts';
+import { api, upgradeTo, verdictLines } from '../../checks/preflight/surveys.ts';
 
 const options = upgradeTo('4.2.5', { kind: 'upgrade-via', via: [], migrateQueues: true });
 const step = { from: '3.13.7', details: [] };

@@ -1,21 +1,21 @@
 import { expect, it, vi } from 'vitest';
-import type { Survey } from '../../../src/checks/survey/survey.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { CheckFailed } from '../../../src/errors.js';
-import type { InstalledPackages, Package } from '../../../src/machines/packages/package-manager.js';
-import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
-import { forecastHops } from '../../../src/operations/upgrade-via/forecast.js';
-import { versionsBetween } from '../../../src/operations/upgrade-via/route.js';
+import type { Survey } from '../../../src/checks/survey/survey.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { CheckFailed } from '../../../src/errors.ts';
+import type { InstalledPackages, Package } from '../../../src/machines/packages/package-manager.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.ts';
+import { forecastHops } from '../../../src/operations/upgrade-via/forecast.ts';
+import { versionsBetween } from '../../../src/operations/upgrade-via/route.ts';
 
 const installed = {
   version: '3.12.13',
   packages: [{ name: 'erlang-base', version: '25.3' }],
 } as unknown as InstalledPackages;
 
-vi.mock('../../../src/checks/survey/take-survey.js', async (original) => {
-  const real = await original<typeof import('../../../src/checks/survey/take-survey.js')>();
+vi.mock('../../../src/checks/survey/take-survey.ts', async (original) => {
+  const real = await original<typeof import('../../../src/checks/survey/take-survey.ts')>();
   const takeSurvey = async (_: Cluster, [member]: readonly Member[], options: RunOptions) => {
     const planned = await real.planPackages(member as Member, installed, options.target ?? '', options);
     return {

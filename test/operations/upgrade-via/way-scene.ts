@@ -1,9 +1,9 @@
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { runClusterState } from '../../../src/runs/engine/engine.js';
-import type { ClusterProcedure } from '../../../src/runs/engine/procedure.js';
-import type { MigrationRunOptions } from '../../../src/runs/migration/options.js';
-import type { Scene, SceneOptions } from '../simulation/scene.js';
-import { versionOf, type World } from '../simulation/world.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { runClusterState } from '../../../src/runs/engine/engine.ts';
+import type { ClusterProcedure } from '../../../src/runs/engine/procedure.ts';
+import type { MigrationRunOptions } from '../../../src/runs/migration/options.ts';
+import type { Scene, SceneOptions } from '../simulation/scene.ts';
+import { versionOf, type World } from '../simulation/world.ts';
 
 let current: World | undefined;
 

@@ -1,36 +1,36 @@
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { lockParameter, planParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import { defaultOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { Locked } from '../../../src/errors.js';
-import { migrationOptions } from '../../../src/operations/upgrade-via/part-options.js';
-import { upgradeViaSpec } from '../../../src/operations/upgrade-via/spec.js';
-import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { runsTier } from '../../runner/tiers.js';
-import { isRelaxed, machineOf } from '../simulation/restart-work.js';
-import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.js';
-import { killWayAtAnyStep } from './kills.js';
-import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.js';
+import { lockParameter, planParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { defaultOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { Locked } from '../../../src/errors.ts';
+import { migrationOptions } from '../../../src/operations/upgrade-via/part-options.ts';
+import { upgradeViaSpec } from '../../../src/operations/upgrade-via/spec.ts';
+import { runReport, runReportText } from '../../../src/runs/progress/history-text.ts';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import { runsTier } from '../../runner/tiers.ts';
+import { isRelaxed, machineOf } from '../simulation/restart-work.ts';
+import { endedOf, openScene, type Scene, type SceneOptions } from '../simulation/scene.ts';
+import { killWayAtAnyStep } from './kills.ts';
+import { addMirroredQueue, prepareWay, versionsIn, wayFrom } from './way-scene.ts';
 
-vi.mock('node:fs/promises', () => import('../simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/machines/packages/package-systems.js', async (original) => ({
+vi.mock('../../../src/machines/packages/package-systems.ts', async (original) => ({
   ...(await original<object>()),
-  availableVersions: (await import('./way-scene.js')).offeredVersions,
+  availableVersions: (await import('./way-scene.ts')).offeredVersions,
 }));
-vi.mock('../../../src/runs/migration/procedure.js', async () => ({
-  migrateQueues: (await import('./way-scene.js')).simulatedMigration,
+vi.mock('../../../src/runs/migration/procedure.ts', async () => ({
+  migrateQueues: (await import('./way-scene.ts')).simulatedMigration,
 }));
-vi.mock('../../../src/runs/migration/run-plan.js', async () => ({
-  planRun: (await import('./way-scene.js')).simulatedMigration.plan,
+vi.mock('../../../src/runs/migration/run-plan.ts', async () => ({
+  planRun: (await import('./way-scene.ts')).simulatedMigration.plan,
 }));
 
 let scenes: Scene[] = [];

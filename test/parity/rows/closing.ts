@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import { ctl, put, type Row, type Step } from '../row.js';
+import { masks } from '../masks.ts';
+import { ctl, put, type Row, type Step } from '../row.ts';
 
 /** Closes the existing connections and opens three clients inside the node. They outlive the call. */
 const newClients: Step = ctl(

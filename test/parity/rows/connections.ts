@@ -3,9 +3,9 @@ import {
   connectionColumns,
   ownChannelColumns,
   ownConnectionColumns,
-} from '../../../src/lists/columns/clients.js';
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+} from '../../../src/lists/columns/clients.ts';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 const formatters = ['table', 'csv', 'json', 'json_stream', 'erlang', 'string'];
 const typed = ['json', 'erlang', 'string', 'inspect'];

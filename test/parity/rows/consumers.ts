@@ -1,7 +1,7 @@
-import { consumerColumns } from '../../../src/lists/columns/clients.js';
-import { awkward } from '../fixture-definitions.js';
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+import { consumerColumns } from '../../../src/lists/columns/clients.ts';
+import { awkward } from '../fixture-definitions.ts';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 const list = (...words: string[]): Row => ({ argv: ['list_consumers', '-p', awkward.vhost, ...words] });
 /** The node tool is needed for pids (in the default columns), for arguments of every type, and for grouped output. */

@@ -1,4 +1,4 @@
-import type { Row } from '../row.js';
+import type { Row } from '../row.ts';
 
 const needsArguments = {
   join_cluster: 1,

@@ -1,5 +1,5 @@
-import { importPlace } from '../import-files.js';
-import { get, type Row, remove, type Step, segment } from '../row.js';
+import { importPlace } from '../import-files.ts';
+import { get, type Row, remove, type Step, segment } from '../row.ts';
 
 const vhost = segment('imported/ü');
 const world: readonly Step[] = [remove(`vhosts/${vhost}`), remove('users/imported')];

@@ -1,5 +1,5 @@
-import { memoryAlarm, noMemoryAlarm } from '../alarms.js';
-import { ctl, overHttpSince, put, type Row, remove, type Step, segment, shell } from '../row.js';
+import { memoryAlarm, noMemoryAlarm } from '../alarms.ts';
+import { ctl, overHttpSince, put, type Row, remove, type Step, segment, shell } from '../row.ts';
 
 const check = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-diagnostics', code: 69 });
 const json = ['--formatter', 'json'];

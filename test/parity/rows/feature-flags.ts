@@ -1,4 +1,4 @@
-import { get, type Row } from '../row.js';
+import { get, type Row } from '../row.ts';
 
 const all = ['name', 'state', 'stability', 'provided_by', 'desc', 'doc_url'];
 const features = ['name', 'deprecation_phase', 'provided_by', 'desc', 'doc_url'];

@@ -1,4 +1,4 @@
-import { ctl, put, type Row, remove, type Step, segment } from '../row.js';
+import { ctl, put, type Row, remove, type Step, segment } from '../row.ts';
 
 const root = segment('/');
 // The long reconnect delay keeps a failing link from switching back to `starting`.

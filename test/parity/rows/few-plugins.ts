@@ -1,4 +1,4 @@
-import { type Row, shell } from '../row.js';
+import { type Row, shell } from '../row.ts';
 
 /** The plugin is missing or too old to have the command. */
 const without = (row: Row): Row => ({ ...row, only: 'exit code' });

@@ -1,6 +1,6 @@
-import { memoryAlarm, noMemoryAlarm } from '../alarms.js';
-import { overHttpSince, type Row } from '../row.js';
-import { failingCheckRows } from './failing-checks.js';
+import { memoryAlarm, noMemoryAlarm } from '../alarms.ts';
+import { overHttpSince, type Row } from '../row.ts';
+import { failingCheckRows } from './failing-checks.ts';
 
 const check = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-diagnostics' });
 const allWays = (...words: string[]): readonly Row[] => [

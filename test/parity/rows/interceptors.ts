@@ -1,4 +1,4 @@
-import { ctl, type Row } from '../row.js';
+import { ctl, type Row } from '../row.ts';
 
 const listed = (...words: string[]): Row => ({ argv: ['list_channel_interceptors', ...words], since: '4.3.6' });
 const set = (...words: string[]): Row => ({ argv: ['set_channel_interceptor_priorities', ...words], since: '4.3.6' });

@@ -1,6 +1,6 @@
-import { awkward } from '../fixture-definitions.js';
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+import { awkward } from '../fixture-definitions.ts';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 const some = ['csv', 'json', 'erlang'];
 const all = [...some, 'table', 'json_stream', 'string', 'inspect'];

@@ -1,5 +1,5 @@
-import { ctl, get, overHttpSince, put, type Row, remove, type Step, type ToolName, type ToolStep } from '../row.js';
-import { emptied, ensureJoined } from './membership.js';
+import { ctl, get, overHttpSince, put, type Row, remove, type Step, type ToolName, type ToolStep } from '../row.ts';
+import { emptied, ensureJoined } from './membership.ts';
 
 const onSecond = (...run: string[]): ToolStep => ({ run, host: 2 });
 /** Joins the second host to the first host's cluster, from any state. */

@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import { ctl, get, type Row, type Step, shell, type ToolStep } from '../row.js';
+import { masks } from '../masks.ts';
+import { ctl, get, type Row, type Step, shell, type ToolStep } from '../row.ts';
 
 const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
 const running = ctl('eval', 'rabbit:is_running().');

@@ -1,4 +1,4 @@
-import { get, put, type Row, remove } from '../row.js';
+import { get, put, type Row, remove } from '../row.ts';
 
 const definitions = {
   'policies/%2F/only-mirrors': { 'ha-mode': 'exactly', 'ha-params': 2, 'ha-sync-mode': 'automatic' },

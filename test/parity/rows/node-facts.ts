@@ -1,6 +1,6 @@
-import { memoryAlarm, noMemoryAlarm } from '../alarms.js';
-import type { Mask } from '../masks.js';
-import { ctl, overHttpSince, put, type Row, type Step, segment } from '../row.js';
+import { memoryAlarm, noMemoryAlarm } from '../alarms.ts';
+import type { Mask } from '../masks.ts';
+import { ctl, overHttpSince, put, type Row, type Step, segment } from '../row.ts';
 
 const diagnostics = (...words: string[]): Row => ({ argv: words, tool: 'rabbitmq-diagnostics' });
 const allWays = (...words: string[]): readonly Row[] => [

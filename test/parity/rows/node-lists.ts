@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import { ctl, get, put, type Row } from '../row.js';
+import { masks } from '../masks.ts';
+import { ctl, get, put, type Row } from '../row.ts';
 
 const byTool = (row: Row): Row => ({ ...row, asksTool: true });
 const attempts = (...words: string[]): Row => ({

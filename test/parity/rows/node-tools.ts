@@ -1,5 +1,5 @@
-import type { Mask } from '../masks.js';
-import { type Row, shell, type ToolName } from '../row.js';
+import type { Mask } from '../masks.ts';
+import { type Row, shell, type ToolName } from '../row.ts';
 
 /** 3.8 has no rabbitmq-streams. */
 const toolRow = (tool: ToolName, ...argv: string[]): Row => ({

@@ -1,6 +1,6 @@
-import { diskAlarm, memoryAlarm, noDiskAlarm, noMemoryAlarm } from '../alarms.js';
-import { masks } from '../masks.js';
-import { get, put, type Row } from '../row.js';
+import { diskAlarm, memoryAlarm, noDiskAlarm, noMemoryAlarm } from '../alarms.ts';
+import { masks } from '../masks.ts';
+import { get, put, type Row } from '../row.ts';
 
 const logged = { again: /no connection/, mask: masks.logLines };
 

@@ -1,4 +1,4 @@
-import { get, put, type Row, remove, segment } from '../row.js';
+import { get, put, type Row, remove, segment } from '../row.ts';
 
 const policies = 'operator-policies/operated%20vhost';
 const world = (name: string) => ({

@@ -1,4 +1,4 @@
-import { get, put, type Row, remove } from '../row.js';
+import { get, put, type Row, remove } from '../row.ts';
 
 const inVhost = ['-p', 'parameter vhost'];
 const limits = 'vhost-limits/parameter%20vhost/limits';

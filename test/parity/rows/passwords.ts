@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import { get, put, type Row, remove, type Step, segment } from '../row.js';
+import { masks } from '../masks.ts';
+import { get, put, type Row, remove, type Step, segment } from '../row.ts';
 
 const login = (name: string, password: string): Step => ({ method: 'GET', path: 'whoami', login: [name, password] });
 /** A user with tags, which the command must keep. */

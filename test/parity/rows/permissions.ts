@@ -1,4 +1,4 @@
-import { get, put, type Row, remove, type Step } from '../row.js';
+import { get, put, type Row, remove, type Step } from '../row.ts';
 
 const world: readonly Step[] = [
   put('users/old', { password: 'p', tags: '' }),

@@ -1,4 +1,4 @@
-import type { Row } from '../row.js';
+import type { Row } from '../row.ts';
 
 const plugins = (...argv: string[]): Row => ({ argv, tool: 'rabbitmq-plugins', topic: 'plugins' });
 const isThere = [{ run: ['eval', 'rabbit_plugins:active().'] }];

@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 const byTool = (row: Row): Row => ({ ...row, asksTool: true });
 const text = ['table', 'csv'];

@@ -1,4 +1,4 @@
-import { ctl, get, put, type Row, remove, segment } from '../row.js';
+import { ctl, get, put, type Row, remove, segment } from '../row.ts';
 
 const policy = (name: string): string => `policies/policy%20vhost/${segment(name)}`;
 const world = (name = 'p') => ({

@@ -1,5 +1,5 @@
-import { awkward } from '../fixture-definitions.js';
-import { ctl, get, type HttpStep, put, type Row, remove, type Step, segment } from '../row.js';
+import { awkward } from '../fixture-definitions.ts';
+import { ctl, get, type HttpStep, put, type Row, remove, type Step, segment } from '../row.ts';
 
 const queue = (name: string, vhost = '/'): string => `queues/${segment(vhost)}/${segment(name)}`;
 const declared = (name: string, type = 'classic'): readonly Step[] => [

@@ -1,7 +1,7 @@
-import { ownQueueColumns, queueColumns } from '../../../src/lists/columns/queues.js';
-import { awkward } from '../fixture-definitions.js';
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+import { ownQueueColumns, queueColumns } from '../../../src/lists/columns/queues.ts';
+import { awkward } from '../fixture-definitions.ts';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 const inVhost = ['-p', awkward.vhost];
 const list = (...words: string[]): Row => ({ argv: ['list_queues', ...inVhost, ...words] });

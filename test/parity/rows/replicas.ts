@@ -1,5 +1,5 @@
-import { awkward } from '../fixture-definitions.js';
-import { put, type Row, remove, type Step } from '../row.js';
+import { awkward } from '../fixture-definitions.ts';
+import { put, type Row, remove, type Step } from '../row.ts';
 
 const declared = (name: string, type: string): readonly Step[] => [
   remove(`queues/%2F/${name}`),

@@ -1,6 +1,6 @@
-import { awkward } from '../fixture-definitions.js';
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+import { awkward } from '../fixture-definitions.ts';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 /** The formatters that every command accepts, each with the first version that has it. */
 const formatters: Readonly<Record<string, string | undefined>> = {

@@ -1,4 +1,4 @@
-import { put, type Row, remove, type Step, segment, shell } from '../row.js';
+import { put, type Row, remove, type Step, segment, shell } from '../row.ts';
 
 const root = segment('/');
 const shovel = (name: string, source: string): Step =>

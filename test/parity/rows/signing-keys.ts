@@ -1,4 +1,4 @@
-import { ctl, type Row, shell } from '../row.js';
+import { ctl, type Row, shell } from '../row.ts';
 
 const symmetric = '{"kty":"oct","k":"c2VjcmV0"}';
 /** Its private key no longer exists. */

@@ -1,5 +1,5 @@
-import { ctl, type Row } from '../row.js';
-import { takeLease } from '../sole-connection.js';
+import { ctl, type Row } from '../row.ts';
+import { takeLease } from '../sole-connection.ts';
 
 const status = (...words: string[]): Row => ({ argv: ['sole_connection_status', ...words], since: '4.4.0' });
 const forceDelete = (...words: string[]): Row => ({ argv: ['sole_connection_force_delete', ...words], since: '4.4.0' });

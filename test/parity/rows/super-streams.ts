@@ -1,6 +1,6 @@
-import { exportPluginsDir } from '../as-broker.js';
-import { masks } from '../masks.js';
-import { get, put, type Row, remove, segment, shell } from '../row.js';
+import { exportPluginsDir } from '../as-broker.ts';
+import { masks } from '../masks.ts';
+import { get, put, type Row, remove, segment, shell } from '../row.ts';
 
 const root = segment('/');
 const toolRow = (...argv: string[]): Row => ({ argv, tool: 'rabbitmq-streams', since: '3.9.0' });

@@ -1,6 +1,6 @@
-import type { Mask } from '../masks.js';
-import { type Row, type Step, shell, type ToolStep } from '../row.js';
-import { afterReset } from './membership.js';
+import type { Mask } from '../masks.ts';
+import { type Row, type Step, shell, type ToolStep } from '../row.ts';
+import { afterReset } from './membership.ts';
 
 const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
 /** Restarts the third node if needed, which restores the shared cookie that earlier rows changed. */

@@ -1,6 +1,6 @@
-import { bindingColumns, exchangeColumns } from '../../../src/lists/columns/exchanges-and-bindings.js';
-import { awkward } from '../fixture-definitions.js';
-import type { Row } from '../row.js';
+import { bindingColumns, exchangeColumns } from '../../../src/lists/columns/exchanges-and-bindings.ts';
+import { awkward } from '../fixture-definitions.ts';
+import type { Row } from '../row.ts';
 
 const formatters = ['table', 'csv', 'json', 'json_stream', 'erlang', 'string', 'inspect'];
 const without = (columns: object, lost: string) => Object.keys(columns).filter((column) => column !== lost);

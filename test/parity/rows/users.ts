@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import { ctl, get, put, type Row, remove, type Step, segment } from '../row.js';
+import { masks } from '../masks.ts';
+import { ctl, get, put, type Row, remove, type Step, segment } from '../row.ts';
 
 const user = (name: string): string => `users/${segment(name)}`;
 /** The API's refusal differs for a wrong password and a missing tag. */

@@ -1,4 +1,4 @@
-import { get, put, type Row, remove, type Step } from '../row.js';
+import { get, put, type Row, remove, type Step } from '../row.ts';
 
 const world: readonly Step[] = [remove('vhosts/meta'), put('vhosts/meta', { description: 'kept', tags: 'a,b' })];
 /** From 3.11.17 to 3.13, a PUT stores a missing default queue type as `undefined`; the tool stores no key. */

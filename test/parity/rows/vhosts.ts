@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import { ctl, get, put, type Row, remove, segment } from '../row.js';
+import { masks } from '../masks.ts';
+import { ctl, get, put, type Row, remove, segment } from '../row.ts';
 
 const vhost = (name: string): string => `vhosts/${segment(name)}`;
 /** 3.10.8 stores `--tags` as one string, and no tags as an empty string. HTTP cannot do that. */

@@ -1,5 +1,5 @@
-import { masks } from '../masks.js';
-import type { Row } from '../row.js';
+import { masks } from '../masks.ts';
+import type { Row } from '../row.ts';
 
 // Made by the tools of 4.0.5.
 const secret = '{encrypted,<<"4UTDxAvGb6QsV5nkTmzN3NV97IkA5YHnXGvgzu0Tp8car8E7wB+jY98gAdj3jtnc">>}';

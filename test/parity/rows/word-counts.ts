@@ -1,4 +1,4 @@
-import type { Row, ToolName } from '../row.js';
+import type { Row, ToolName } from '../row.ts';
 
 /** The argument counts of commands whose other rows do not test them. */
 const counts: readonly (readonly [tool: ToolName, fewest: number, most: number, commands: string])[] = [

@@ -1,5 +1,5 @@
-import type { Row, ToolName } from '../row.js';
-import { wordCountRows } from './word-counts.js';
+import type { Row, ToolName } from '../row.ts';
+import { wordCountRows } from './word-counts.ts';
 
 const toolRow = (tool: ToolName, line: string, more: Partial<Row> = {}): Row => ({
   ...{ argv: line.split(' '), tool },

@@ -12,7 +12,7 @@ import {
   readManifest,
   removeFailedBackup,
   writeManifest,
-} from '../../../src/runs/backup-files/backup-directory.js';
+} from '../../../src/runs/backup-files/backup-directory.ts';
 
 let place = '';
 beforeAll(() => {

@@ -20,7 +20,7 @@ import {
   deleteMarkersScript,
   isRestoredScript,
   replaceDataScript,
-} from '../../../src/runs/backup-files/node-data-scripts.js';
+} from '../../../src/runs/backup-files/node-data-scripts.ts';
 
 /** Runs the real scripts with a fake systemd and process list, and without switching users. */
 let [place, home, archive, sum] = ['', '', Buffer.alloc(0), ''];

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { omittedFilesOf } from '../../../src/runs/backup-files/omitted-files.js';
-import { seeded } from '../../helpers/properties.js';
+import { omittedFilesOf } from '../../../src/runs/backup-files/omitted-files.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 const forms = [
   'ssl_options.keyfile = PATH',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { findCustomBase, findCustomDataLocation } from '../../../src/runs/backup-files/node-data.js';
-import { member } from '../../checks/preflight/surveys.js';
+import { findCustomBase, findCustomDataLocation } from '../../../src/runs/backup-files/node-data.ts';
+import { member } from '../../checks/preflight/surveys.ts';
 
 const placeBy = (stdout: string, allowsMount = false) =>
   findCustomDataLocation(member('rabbit@mq1', { tools: { rabbitctl: { code: 0, stdout } } }).member, { allowsMount });

@@ -6,16 +6,16 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.js';
-import { hashBackupFile } from '../../../src/runs/backup-files/backup-directory.js';
+import type { BackedUpNode } from '../../../src/runs/backup-files/backup-directory.ts';
+import { hashBackupFile } from '../../../src/runs/backup-files/backup-directory.ts';
 import {
   readData,
   verifyBackupParts,
   verifyConfigurationArchive,
   verifyDataArchive,
   verifyDefinitionsText,
-} from '../../../src/runs/backup-files/verify.js';
-import { between, seeded } from '../../helpers/properties.js';
+} from '../../../src/runs/backup-files/verify.ts';
+import { between, seeded } from '../../helpers/properties.ts';
 
 let place = '';
 const archive = () => join(place, 'data.tar.gz');

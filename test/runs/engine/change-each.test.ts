@@ -1,7 +1,7 @@
 import { setImmediate as tick } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
-import { changeEach } from '../../../src/runs/engine/change-each.js';
-import { handClock } from '../../operations/parameter-store.js';
+import { changeEach } from '../../../src/runs/engine/change-each.ts';
+import { handClock } from '../../operations/parameter-store.ts';
 
 const items = Array.from({ length: 40 }, (_, index) => index);
 

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { CheckFailed, Locked, Unavailable } from '../../../src/errors.js';
-import { type Engine, Paused } from '../../../src/runs/engine/engine.js';
-import { jobName, runJob } from '../../../src/runs/engine/job.js';
-import { nodeContext } from '../../../src/runs/engine/node-turn.js';
-import { Stopwatch } from '../../../src/runs/engine/open-engine.js';
-import type { NodePlan } from '../../../src/runs/records/plan.js';
-import type { JobState, Launcher } from '../../../src/ssh/launcher.js';
-import { handClock } from '../../operations/parameter-store.js';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { CheckFailed, Locked, Unavailable } from '../../../src/errors.ts';
+import { type Engine, Paused } from '../../../src/runs/engine/engine.ts';
+import { jobName, runJob } from '../../../src/runs/engine/job.ts';
+import { nodeContext } from '../../../src/runs/engine/node-turn.ts';
+import { Stopwatch } from '../../../src/runs/engine/open-engine.ts';
+import type { NodePlan } from '../../../src/runs/records/plan.ts';
+import type { JobState, Launcher } from '../../../src/ssh/launcher.ts';
+import { handClock } from '../../operations/parameter-store.ts';
 
 /** A machine whose job runs for three polls and exits with `code`. */
 function machine(state: JobState = { state: 'absent' }, code = 0) {

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { isReplaced } from '../../../src/checks/survey/survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import type { BrokerProbe } from '../../../src/machines/broker/broker-service.js';
-import type { InstalledPackages } from '../../../src/machines/packages/package-manager.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { inspectNode } from '../../../src/runs/engine/node-facts.js';
-import { nodeContext } from '../../../src/runs/engine/node-turn.js';
-import type { NodePlan } from '../../../src/runs/records/plan.js';
-import type { JobState } from '../../../src/ssh/launcher.js';
-import { withTool } from '../../cluster/with-tool.js';
+import { isReplaced } from '../../../src/checks/survey/survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import type { BrokerProbe } from '../../../src/machines/broker/broker-service.ts';
+import type { InstalledPackages } from '../../../src/machines/packages/package-manager.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { inspectNode } from '../../../src/runs/engine/node-facts.ts';
+import { nodeContext } from '../../../src/runs/engine/node-turn.ts';
+import type { NodePlan } from '../../../src/runs/records/plan.ts';
+import type { JobState } from '../../../src/ssh/launcher.ts';
+import { withTool } from '../../cluster/with-tool.ts';
 
 const noon = 1_795_600_000;
 const runs: BrokerProbe = { service: 'active', instance: 'b:1:1', startedAt: noon, processes: 1, registered: true };

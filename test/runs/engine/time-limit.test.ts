@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../src/async/clock.js';
-import { TimedOut } from '../../../src/errors.js';
-import { withTimeLimit } from '../../../src/runs/engine/wait-until.js';
-import { Timeline } from '../../operations/simulation/timeline.js';
+import { systemClock } from '../../../src/async/clock.ts';
+import { TimedOut } from '../../../src/errors.ts';
+import { withTimeLimit } from '../../../src/runs/engine/wait-until.ts';
+import { Timeline } from '../../operations/simulation/timeline.ts';
 
 test('passes on the result or error of work that finishes in time', async () => {
   expect(await withTimeLimit(systemClock, 5, Promise.resolve('done'))).toBe('done');

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { NoTokenNow } from '../../../src/api/errors.js';
-import { NotPermitted, TimedOut, Unavailable } from '../../../src/errors.js';
-import { waitUntil } from '../../../src/runs/engine/wait-until.js';
-import { handClock } from '../../operations/parameter-store.js';
+import { NoTokenNow } from '../../../src/api/errors.ts';
+import { NotPermitted, TimedOut, Unavailable } from '../../../src/errors.ts';
+import { waitUntil } from '../../../src/runs/engine/wait-until.ts';
+import { handClock } from '../../operations/parameter-store.ts';
 
 function waiting(more: object = {}) {
   const reasons: string[] = [];

@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { Locked } from '../../../src/errors.js';
-import { MachineLock } from '../../../src/runs/lock/machine-lock.js';
+import { Locked } from '../../../src/errors.ts';
+import { MachineLock } from '../../../src/runs/lock/machine-lock.ts';
 
 let state = '';
 beforeEach(() => {

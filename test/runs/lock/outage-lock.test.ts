@@ -3,14 +3,14 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { Locked, Unavailable } from '../../../src/errors.js';
-import { OutageLock, outageLockScript } from '../../../src/runs/lock/outage-lock.js';
+import { Locked, Unavailable } from '../../../src/errors.ts';
+import { OutageLock, outageLockScript } from '../../../src/runs/lock/outage-lock.ts';
 
 const holders = new Map<string, string>();
 const unreachable = new Set<string>();
 
-vi.mock('../../../src/ssh/sudo.js', async (original) => ({
-  ...(await original<typeof import('../../../src/ssh/sudo.js')>()),
+vi.mock('../../../src/ssh/sudo.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/ssh/sudo.ts')>()),
   runAsRoot: async (_: unknown, argv: readonly string[]) => {
     const [name = '', action, holder = ''] = argv.slice(4);
     if (unreachable.has(name)) throw new Unavailable(`${name} does not answer`);

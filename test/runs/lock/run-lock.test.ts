@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { ManagementApi } from '../../../src/api/management-api.js';
-import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import { Locked, Unavailable } from '../../../src/errors.js';
-import { RunLock } from '../../../src/runs/lock/run-lock.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
-import { handClock, membersWith } from '../../operations/parameter-store.js';
+import type { ManagementApi } from '../../../src/api/management-api.ts';
+import { lockParameter, mayStartDuringRun, planParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import { Locked, Unavailable } from '../../../src/errors.ts';
+import { RunLock } from '../../../src/runs/lock/run-lock.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
+import { handClock, membersWith } from '../../operations/parameter-store.ts';
 
 const names = ['rabbit@mq1', 'rabbit@mq2', 'rabbit@mq3'];
 const plan = {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { path } from '../../../src/api/management-api.js';
-import { DataError } from '../../../src/errors.js';
-import { abortInPlace, abortLines } from '../../../src/runs/migration/abort-in-place.js';
-import { endShovels } from '../../../src/runs/migration/end-shovels.js';
-import { convertInPlace } from '../../../src/runs/migration/in-place.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { ReplacingBroker } from './migration-broker.js';
-import { unkeyed } from './migration-scene.js';
+import { path } from '../../../src/api/management-api.ts';
+import { DataError } from '../../../src/errors.ts';
+import { abortInPlace, abortLines } from '../../../src/runs/migration/abort-in-place.ts';
+import { endShovels } from '../../../src/runs/migration/end-shovels.ts';
+import { convertInPlace } from '../../../src/runs/migration/in-place.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { ReplacingBroker } from './migration-broker.ts';
+import { unkeyed } from './migration-scene.ts';
 
 async function killedAt(request: RegExp, tool: ReplacingBroker['tool'] = 'elects') {
   const broker = Object.assign(new ReplacingBroker(), { diesAt: request, tool });

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { readBackupDefinitions } from '../../../src/operations/restore/survey.js';
-import type { Manifest } from '../../../src/runs/backup-files/backup-directory.js';
-import { withoutLock } from '../../../src/runs/steps/before-nodes.js';
+import { readBackupDefinitions } from '../../../src/operations/restore/survey.ts';
+import type { Manifest } from '../../../src/runs/backup-files/backup-directory.ts';
+import { withoutLock } from '../../../src/runs/steps/before-nodes.ts';
 
 it.for(['beside', 'replace'])(
   'neither a backup nor a restore keeps a migration in %s',

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { path } from '../../../src/api/management-api.js';
-import { Unavailable } from '../../../src/errors.js';
-import { DirectCounts } from '../../../src/runs/migration/direct-counts.js';
-import { askIfEmpty } from '../../../src/runs/migration/empty-queues.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { needingRelays } from '../../../src/runs/migration/relays.js';
-import { restoreQueues } from '../../../src/runs/migration/replace.js';
-import { lockedOut, unkeyed } from './migration-scene.js';
+import { path } from '../../../src/api/management-api.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { DirectCounts } from '../../../src/runs/migration/direct-counts.ts';
+import { askIfEmpty } from '../../../src/runs/migration/empty-queues.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { needingRelays } from '../../../src/runs/migration/relays.ts';
+import { restoreQueues } from '../../../src/runs/migration/replace.ts';
+import { lockedOut, unkeyed } from './migration-scene.ts';
 
 describe('a run that asks its quorum queues', () => {
   /** The statistics say 0 until 5 s have passed. The queue has 7 messages. */

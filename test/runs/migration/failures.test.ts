@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { abortInPlace } from '../../../src/runs/migration/abort-in-place.js';
-import { lockOut } from '../../../src/runs/migration/access.js';
-import { reopenVhost } from '../../../src/runs/migration/finish.js';
-import { forwardExpired, moveToHolding, removeHolding } from '../../../src/runs/migration/holding.js';
-import { convertInPlace } from '../../../src/runs/migration/in-place.js';
-import { migrationParameter, temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { planRun } from '../../../src/runs/migration/run-plan.js';
-import { migrationStatus } from '../../../src/runs/migration/status.js';
-import { clusterOf, lockedOut } from './migration-scene.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import { abortInPlace } from '../../../src/runs/migration/abort-in-place.ts';
+import { lockOut } from '../../../src/runs/migration/access.ts';
+import { reopenVhost } from '../../../src/runs/migration/finish.ts';
+import { forwardExpired, moveToHolding, removeHolding } from '../../../src/runs/migration/holding.ts';
+import { convertInPlace } from '../../../src/runs/migration/in-place.ts';
+import { migrationParameter, temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { planRun } from '../../../src/runs/migration/run-plan.ts';
+import { migrationStatus } from '../../../src/runs/migration/status.ts';
+import { clusterOf, lockedOut } from './migration-scene.ts';
 
 it('sends what an entrance cannot route to a mirrored queue that refuses it, and removes that queue', async () => {
   const { run, writes } = lockedOut({ orders: 5 });

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Binding } from '../../../src/api/topology.js';
-import { Unavailable } from '../../../src/errors.js';
-import { restoreRings, saveRings } from '../../../src/runs/migration/keep-keys.js';
-import { ringVerdicts } from '../../../src/runs/vhosts/hash-rings.js';
-import { lockedOut } from './migration-scene.js';
+import type { Binding } from '../../../src/api/topology.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { restoreRings, saveRings } from '../../../src/runs/migration/keep-keys.ts';
+import { ringVerdicts } from '../../../src/runs/vhosts/hash-rings.ts';
+import { lockedOut } from './migration-scene.ts';
 
 const base64 = (text = '') => Buffer.from(text).toString('base64');
 

@@ -1,11 +1,11 @@
 // Real nodes fail in test/upgrade-hosts/node-faults. Here a member fails between two chosen requests.
 
 import { expect, it } from 'vitest';
-import { abortInPlace } from '../../../src/runs/migration/abort-in-place.js';
-import { convertInPlace } from '../../../src/runs/migration/in-place.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { undoAttempt } from '../../../src/runs/migration/reopen.js';
-import { ReplacingBroker } from './migration-broker.js';
+import { abortInPlace } from '../../../src/runs/migration/abort-in-place.ts';
+import { convertInPlace } from '../../../src/runs/migration/in-place.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { undoAttempt } from '../../../src/runs/migration/reopen.ts';
+import { ReplacingBroker } from './migration-broker.ts';
 
 const holding = temporaryName('orders', 'holding');
 

@@ -1,7 +1,7 @@
-import type { ManagementApi, RequestOptions } from '../../../src/api/management-api.js';
-import { TimedOut, Unavailable } from '../../../src/errors.js';
-import { temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { lockedOut, unkeyed } from './migration-scene.js';
+import type { ManagementApi, RequestOptions } from '../../../src/api/management-api.ts';
+import { TimedOut, Unavailable } from '../../../src/errors.ts';
+import { temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { lockedOut, unkeyed } from './migration-scene.ts';
 
 interface FakeQueue {
   messages: number;

@@ -1,10 +1,10 @@
-import type { RequestOptions } from '../../../src/api/management-api.js';
-import type { Queue } from '../../../src/api/queues.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import { NotFound, Unavailable } from '../../../src/errors.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { MigrationRun } from '../../../src/runs/migration/migration-run.js';
-import { type Migration, migrationParameter, parameterValue } from '../../../src/runs/migration/plan/record.js';
+import type { RequestOptions } from '../../../src/api/management-api.ts';
+import type { Queue } from '../../../src/api/queues.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import { NotFound, Unavailable } from '../../../src/errors.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { MigrationRun } from '../../../src/runs/migration/migration-run.ts';
+import { type Migration, migrationParameter, parameterValue } from '../../../src/runs/migration/plan/record.ts';
 
 /** The other fields of a plain binding. */
 export const unkeyed = { routing_key: '', arguments: {} };

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import type { Queue } from '../../../src/api/queues.js';
-import { DataError } from '../../../src/errors.js';
-import { emptyVhost } from '../../../src/runs/migration/finish.js';
-import { convertInPlace } from '../../../src/runs/migration/in-place.js';
-import { type Migration, temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { clusterOf, lockedOut } from './migration-scene.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { DataError } from '../../../src/errors.ts';
+import { emptyVhost } from '../../../src/runs/migration/finish.ts';
+import { convertInPlace } from '../../../src/runs/migration/in-place.ts';
+import { type Migration, temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { clusterOf, lockedOut } from './migration-scene.ts';
 
 /** A `finish` whose virtual hosts each have the queue `orders`. */
 function finishing(old: () => Queue, target: () => Queue, counts: Record<string, number> = {}) {

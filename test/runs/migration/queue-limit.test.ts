@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { liftQueueLimit, restoreQueueLimit } from '../../../src/runs/migration/queue-limit.js';
-import { lockedOut } from './migration-scene.js';
+import { liftQueueLimit, restoreQueueLimit } from '../../../src/runs/migration/queue-limit.ts';
+import { lockedOut } from './migration-scene.ts';
 
 const limit = 'vhost-limits/shop/max-queues';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Queue } from '../../../src/api/queues.js';
-import { haveCurrentCounts, withReadyCounts } from '../../../src/runs/migration/counts.js';
-import { reachesAmqp, tryAmqp } from '../../../src/runs/migration/ready-counts.js';
-import { lockedOut } from './migration-scene.js';
+import type { Queue } from '../../../src/api/queues.ts';
+import { haveCurrentCounts, withReadyCounts } from '../../../src/runs/migration/counts.ts';
+import { reachesAmqp, tryAmqp } from '../../../src/runs/migration/ready-counts.ts';
+import { lockedOut } from './migration-scene.ts';
 
 /** `ready` is undefined for a queue with consumers, and if AMQP fails. */
 function quorumQueue(published: number, ready: number | undefined, args = {}) {

@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { overflowInMove } from '../../../src/queues/rules/room.js';
-import { mustMatch, reachedQueues } from '../../../src/queues/rules/routes.js';
-import { messagesIn } from '../../../src/runs/migration/migration-run.js';
-import { compareCounts } from '../../../src/runs/vhosts/compare-counts.js';
+import { overflowInMove } from '../../../src/queues/rules/room.ts';
+import { mustMatch, reachedQueues } from '../../../src/queues/rules/routes.ts';
+import { messagesIn } from '../../../src/runs/migration/migration-run.ts';
+import { compareCounts } from '../../../src/runs/vhosts/compare-counts.ts';
 
 it('a topic binding matches like the regular expression of its pattern', async () => {
   const words = (...choices: string[]) => fc.array(fc.constantFrom(...choices), { maxLength: 4 });

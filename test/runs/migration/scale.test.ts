@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { DataError } from '../../../src/errors.js';
-import { moveToHolding } from '../../../src/runs/migration/holding.js';
-import { type Migration, temporaryName } from '../../../src/runs/migration/plan/record.js';
-import { disconnect } from '../../../src/runs/vhosts/connections.js';
-import { lockedOut } from './migration-scene.js';
+import { DataError } from '../../../src/errors.ts';
+import { moveToHolding } from '../../../src/runs/migration/holding.ts';
+import { type Migration, temporaryName } from '../../../src/runs/migration/plan/record.ts';
+import { disconnect } from '../../../src/runs/vhosts/connections.ts';
+import { lockedOut } from './migration-scene.ts';
 
 /** Queues whose entrances are prepared, on a broker that counts what their move costs. */
 function manyQueues(count: number, { messages = 1, size = 100, shovelLimit = Number.POSITIVE_INFINITY } = {}) {

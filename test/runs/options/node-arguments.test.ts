@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { UsageError } from '../../../src/errors.js';
-import { createClusterSpec } from '../../../src/operations/create-cluster/spec.js';
-import { drainNodeSpec } from '../../../src/operations/drain-node/spec.js';
-import { parseNodeArguments, validateNodeInput } from '../../../src/runs/options/node-arguments.js';
+import { UsageError } from '../../../src/errors.ts';
+import { createClusterSpec } from '../../../src/operations/create-cluster/spec.ts';
+import { drainNodeSpec } from '../../../src/operations/drain-node/spec.ts';
+import { parseNodeArguments, validateNodeInput } from '../../../src/runs/options/node-arguments.ts';
 
 const asked = (...words: readonly string[]) => parseNodeArguments(drainNodeSpec, words);
 

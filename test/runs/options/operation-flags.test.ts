@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { UsageError } from '../../../src/errors.js';
-import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
-import { checkOptions, checkTimeouts, runOptionsOf } from '../../../src/runs/options/operation-flags.js';
-import { specs } from '../../operations/specs.js';
+import { UsageError } from '../../../src/errors.ts';
+import { type UpgradeFlags, upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.ts';
+import { checkOptions, checkTimeouts, runOptionsOf } from '../../../src/runs/options/operation-flags.ts';
+import { specs } from '../../operations/specs.ts';
 
 const plain: UpgradeFlags = {
   ...{ nodes: undefined, canary: undefined, soak: undefined, 'hook-before': undefined, 'hook-after': undefined },

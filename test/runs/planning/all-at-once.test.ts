@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { readStoppedMachine } from '../../../src/checks/survey/stopped-machine.js';
-import type { Survey } from '../../../src/checks/survey/survey.js';
-import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
-import { upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.js';
-import { allAtOnceChecks } from '../../../src/operations/upgrade-all-at-once/checks.js';
-import { type Facts, member, survey, three, upgradeTo, verdictLines } from '../../checks/preflight/surveys.js';
+import { readStoppedMachine } from '../../../src/checks/survey/stopped-machine.ts';
+import type { Survey } from '../../../src/checks/survey/survey.ts';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.ts';
+import { upgradeOptionsOf } from '../../../src/operations/rolling-upgrade/options.ts';
+import { allAtOnceChecks } from '../../../src/operations/upgrade-all-at-once/checks.ts';
+import { type Facts, member, survey, three, upgradeTo, verdictLines } from '../../checks/preflight/surveys.ts';
 
 async function blockers(check: string, surveyed: Survey, to: string, allAtOnce: boolean) {
   const options = upgradeTo(to, allAtOnce ? { kind: 'upgrade-all-at-once' } : {});

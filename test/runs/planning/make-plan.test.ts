@@ -1,13 +1,13 @@
 import { afterEach, expect, it } from 'vitest';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { UsageError } from '../../../src/errors.js';
-import { restartChecks } from '../../../src/operations/rolling-restart/checks.js';
-import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
-import { makePlan } from '../../../src/runs/planning/preflight.js';
-import { Life } from '../../operations/simulation/life.js';
-import { random } from '../../operations/simulation/random.js';
-import { openScene, type Scene } from '../../operations/simulation/scene.js';
-import { openSimulatedMembers, simulatedCluster } from '../../operations/simulation/simulated-cluster.js';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { UsageError } from '../../../src/errors.ts';
+import { restartChecks } from '../../../src/operations/rolling-restart/checks.ts';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.ts';
+import { makePlan } from '../../../src/runs/planning/preflight.ts';
+import { Life } from '../../operations/simulation/life.ts';
+import { random } from '../../operations/simulation/random.ts';
+import { openScene, type Scene } from '../../operations/simulation/scene.ts';
+import { openSimulatedMembers, simulatedCluster } from '../../operations/simulation/simulated-cluster.ts';
 
 const options: RunOptions = {
   ...{ kind: 'upgrade', target: '4.0.9', soak: 0, parallelStage: 5, timeouts: {}, packages: 'apt', hold: false },

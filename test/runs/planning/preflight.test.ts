@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import type { Survey } from '../../../src/checks/survey/survey.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { Unavailable } from '../../../src/errors.js';
-import { restartChecks } from '../../../src/operations/rolling-restart/checks.js';
-import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.js';
-import { applyOverrides, preflight as runChecks } from '../../../src/runs/planning/preflight.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import type { Survey } from '../../../src/checks/survey/survey.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { restartChecks } from '../../../src/operations/rolling-restart/checks.ts';
+import { rollingUpgradeChecks } from '../../../src/operations/rolling-upgrade/checks.ts';
+import { applyOverrides, preflight as runChecks } from '../../../src/runs/planning/preflight.ts';
 import {
   failedCheck,
   member,
@@ -14,7 +14,7 @@ import {
   three,
   upgradeTo,
   verdictLines,
-} from '../../checks/preflight/surveys.js';
+} from '../../checks/preflight/surveys.ts';
 
 const preflight = (surveyed: Survey, options: RunOptions) =>
   runChecks(surveyed, options, options.kind === 'restart' ? restartChecks : rollingUpgradeChecks);

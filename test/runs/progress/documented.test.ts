@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { overrides } from '../../../src/cluster/stored-runs/run-options.js';
+import { overrides } from '../../../src/cluster/stored-runs/run-options.ts';
 import {
   backupStates,
   clusterStates,
@@ -10,9 +10,9 @@ import {
   nodeStates,
   restartStates,
   restoreStates,
-} from '../../../src/cluster/stored-runs/state-name.js';
-import { exitCodeOf, type RunEvent } from '../../../src/runs/records/event.js';
-import { root } from '../../surface/source-imports.js';
+} from '../../../src/cluster/stored-runs/state-name.ts';
+import { exitCodeOf, type RunEvent } from '../../../src/runs/records/event.ts';
+import { root } from '../../surface/source-imports.ts';
 
 const doc = ['runs.md', 'checks-and-states.md', 'script-reference.md']
   .map((file) => readFileSync(join(root, 'docs', file), 'utf8'))

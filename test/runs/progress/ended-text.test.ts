@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { endedText, type RunEndedEvent } from '../../../src/runs/progress/event-text.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
-import { rollingTexts } from '../../../src/runs/rolling/texts.js';
-import { commands } from './look.js';
+import { endedText, type RunEndedEvent } from '../../../src/runs/progress/event-text.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
+import { rollingTexts } from '../../../src/runs/rolling/texts.ts';
+import { commands } from './look.ts';
 
 type EndedFields = Pick<RunEndedEvent, 'outcome'> & { readonly [Key in 'reason' | 'node' | 'message']?: string };
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { historyRows, runReport, runReportJson, runReportText } from '../../../src/runs/progress/history-text.js';
-import type { RecordedRun } from '../../../src/runs/records/journal.js';
-import { pausedRun, Script, three, wholeRun } from './recorded-run.js';
+import { historyRows, runReport, runReportJson, runReportText } from '../../../src/runs/progress/history-text.ts';
+import type { RecordedRun } from '../../../src/runs/records/journal.ts';
+import { pausedRun, Script, three, wholeRun } from './recorded-run.ts';
 
 const recorded = (events: RecordedRun['events']): RecordedRun => ({
   run: '20261125-120000-3f2a',

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../src/async/clock.js';
-import { openRenderer, type Renderer } from '../../../src/runs/progress/renderer.js';
-import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import { colourLook, commands } from './look.js';
-import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.js';
-import { Terminal } from './terminal.js';
+import { systemClock } from '../../../src/async/clock.ts';
+import { openRenderer, type Renderer } from '../../../src/runs/progress/renderer.ts';
+import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.ts';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import { colourLook, commands } from './look.ts';
+import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.ts';
+import { Terminal } from './terminal.ts';
 
 beforeEach(() => vi.useFakeTimers({ now: noon }));
 afterEach(() => vi.useRealTimers());

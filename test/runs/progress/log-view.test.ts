@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { systemClock } from '../../../src/async/clock.js';
-import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.js';
-import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import { commands, plainLook } from './look.js';
-import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.js';
+import { systemClock } from '../../../src/async/clock.ts';
+import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.ts';
+import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.ts';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import { commands, plainLook } from './look.ts';
+import { noon, pausedRun, Script, three, wholeRun } from './recorded-run.ts';
 
 beforeEach(() => vi.useFakeTimers({ now: noon }));
 afterEach(() => vi.useRealTimers());

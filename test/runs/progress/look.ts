@@ -1,6 +1,6 @@
-import { shorten } from '../../../src/format/prose.js';
-import { visible } from '../../../src/format/visible.js';
-import type { DisplayStyle } from '../../../src/runs/progress/renderer.js';
+import { shorten } from '../../../src/format/prose.ts';
+import { visible } from '../../../src/format/visible.ts';
+import type { DisplayStyle } from '../../../src/runs/progress/renderer.ts';
 
 export const commands = {
   resume: 'rabbitctl -C prod rolling-upgrade resume',

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Verdict } from '../../../src/checks/preflight/verdict.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { planJson, planText } from '../../../src/runs/progress/plan-text.js';
-import type { NodePlan, Plan } from '../../../src/runs/records/plan.js';
-import { specs } from '../../operations/specs.js';
+import type { Verdict } from '../../../src/checks/preflight/verdict.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { planJson, planText } from '../../../src/runs/progress/plan-text.ts';
+import type { NodePlan, Plan } from '../../../src/runs/records/plan.ts';
+import { specs } from '../../operations/specs.ts';
 
 const options: RunOptions = {
   ...{ kind: 'upgrade', target: '4.0.9', soak: 0, parallelStage: 5, timeouts: {}, packages: 'auto', hold: false },

@@ -1,6 +1,6 @@
-import type { NodeProgress } from '../../../src/checks/survey/survey.js';
-import { type NodeState, nodeStates } from '../../../src/cluster/stored-runs/state-name.js';
-import type { RunEvent, RunEventBody } from '../../../src/runs/records/event.js';
+import type { NodeProgress } from '../../../src/checks/survey/survey.ts';
+import { type NodeState, nodeStates } from '../../../src/cluster/stored-runs/state-name.ts';
+import type { RunEvent, RunEventBody } from '../../../src/runs/records/event.ts';
 
 /** Noon, in whatever zone the test runs. */
 export const noon = new Date(2026, 10, 25, 12, 0, 0).getTime();

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../../src/async/clock.js';
-import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.js';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import { progressText } from '../../../src/runs/steps/shovels.js';
-import { colourLook, commands, plainLook } from './look.js';
-import { pausedRun, Script, three, wholeRun } from './recorded-run.js';
+import { systemClock } from '../../../src/async/clock.ts';
+import { openRenderer, type RendererKind } from '../../../src/runs/progress/renderer.ts';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import { progressText } from '../../../src/runs/steps/shovels.ts';
+import { colourLook, commands, plainLook } from './look.ts';
+import { pausedRun, Script, three, wholeRun } from './recorded-run.ts';
 
 function shown(events: readonly RunEvent[], kind: RendererKind = 'lines', look = plainLook): string {
   let text = '';

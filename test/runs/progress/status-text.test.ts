@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { upgradeTexts } from '../../../src/operations/rolling-upgrade/texts.js';
-import { type RunStatus, rollbackText, statusJson, statusText } from '../../../src/runs/progress/status-text.js';
-import { commands } from './look.js';
-import { noon } from './recorded-run.js';
+import { upgradeTexts } from '../../../src/operations/rolling-upgrade/texts.ts';
+import { type RunStatus, rollbackText, statusJson, statusText } from '../../../src/runs/progress/status-text.ts';
+import { commands } from './look.ts';
+import { noon } from './recorded-run.ts';
 
 const status: RunStatus = {
   ...{ run: '20261125-120000-3f2a', kind: 'upgrade', cluster: 'prod', target: '4.0.9' },

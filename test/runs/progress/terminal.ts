@@ -1,4 +1,4 @@
-import { displayWidth } from '../../../src/format/prose.js';
+import { displayWidth } from '../../../src/format/prose.ts';
 
 /** One row of the screen; `wrapped` when the next row continues its line. */
 interface Row {
@@ -18,11 +18,15 @@ export class Terminal {
   #column = 0;
   #autowrap = true;
 
-  constructor(
-    public columns: number,
-    public rows: number,
-    readonly reflow = true,
-  ) {}
+  public columns: number;
+  public rows: number;
+  readonly reflow;
+
+  constructor(columns: number, rows: number, reflow = true) {
+    this.columns = columns;
+    this.rows = rows;
+    this.reflow = reflow;
+  }
 
   /** Everything that was ever scrolled off, and the screen. */
   get text(): string {

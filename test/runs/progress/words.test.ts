@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { clockTime, duration, localTime, stopwatch } from '../../../src/format/time-text.js';
-import { plainJson } from '../../../src/runs/progress/plain-json.js';
-import { changesText, packageChanges, packagesText } from '../../../src/runs/progress/words.js';
-import { noon } from './recorded-run.js';
+import { clockTime, duration, localTime, stopwatch } from '../../../src/format/time-text.ts';
+import { plainJson } from '../../../src/runs/progress/plain-json.ts';
+import { changesText, packageChanges, packagesText } from '../../../src/runs/progress/words.ts';
+import { noon } from './recorded-run.ts';
 
 it.each([
   [0, '0.0 s'],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { ManagementApi } from '../../../src/api/management-api.js';
-import { Unavailable } from '../../../src/errors.js';
-import { runningBroker } from '../../../src/runs/reach/open-members.js';
+import type { ManagementApi } from '../../../src/api/management-api.ts';
+import { Unavailable } from '../../../src/errors.ts';
+import { runningBroker } from '../../../src/runs/reach/open-members.ts';
 
 const name = 'rabbit@mq2';
 const withStatistics = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { fullName } from '../../../src/runs/reach/open-run-nodes.js';
+import { fullName } from '../../../src/runs/reach/open-run-nodes.ts';
 
 test.each([
   ['mq4', ['rabbit@mq1', 'rabbit@mq2'], 'rabbit@mq4'],

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { path } from '../../../src/api/management-api.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import { changeQueueSpec } from '../../../src/operations/change-queue/spec.js';
-import { reachThroughAnyMember } from '../../../src/runs/reach/reach-cluster.js';
-import { reachForAction } from '../../../src/runs/runner/dispatch.js';
-import { deadPort } from '../../cluster/fake-broker.js';
-import { open, startBroker, three } from '../../cluster/opened.js';
+import { path } from '../../../src/api/management-api.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { changeQueueSpec } from '../../../src/operations/change-queue/spec.ts';
+import { reachThroughAnyMember } from '../../../src/runs/reach/reach-cluster.ts';
+import { reachForAction } from '../../../src/runs/runner/dispatch.ts';
+import { deadPort } from '../../cluster/fake-broker.ts';
+import { open, startBroker, three } from '../../cluster/opened.ts';
 
 const members = ['a@lap', 'b@lap', 'c@lap'];
 const answering = async ({ api }: Cluster) => ((await api.request('GET', path`whoami`)) as { from: string }).from;

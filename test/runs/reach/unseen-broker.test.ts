@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.js';
-import { Interrupted, Unavailable } from '../../../src/errors.js';
-import { isKnownDown } from '../../../src/machines/broker/broker-service.js';
-import { leaveSteps } from '../../../src/runs/membership/leave-steps.js';
-import { openOutsiders } from '../../../src/runs/reach/open-members.js';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { Interrupted, Unavailable } from '../../../src/errors.ts';
+import { isKnownDown } from '../../../src/machines/broker/broker-service.ts';
+import { leaveSteps } from '../../../src/runs/membership/leave-steps.ts';
+import { openOutsiders } from '../../../src/runs/reach/open-members.ts';
 
 // A broker with custom commands that its machine does not show, such as one in a container.
 

@@ -2,10 +2,10 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { RunEvent } from '../../../src/runs/records/event.js';
-import { Journal, recordedRuns, unfinishedRun } from '../../../src/runs/records/journal.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
-import { specs } from '../../operations/specs.js';
+import type { RunEvent } from '../../../src/runs/records/event.ts';
+import { Journal, recordedRuns, unfinishedRun } from '../../../src/runs/records/journal.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
+import { specs } from '../../operations/specs.ts';
 
 let state = '';
 beforeEach(() => {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.js';
-import { type RecordedRun, withProgress } from '../../../src/runs/records/journal.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
+import type { LockRecord } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { type RecordedRun, withProgress } from '../../../src/runs/records/journal.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
 
 const names = ['a', 'b', 'c', 'd'];
 const plan = {

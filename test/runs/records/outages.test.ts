@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { WatchedFlow } from '../../../src/checks/applications/steady-flows.js';
-import { silencesOf } from '../../../src/runs/records/outages.js';
+import type { WatchedFlow } from '../../../src/checks/applications/steady-flows.ts';
+import { silencesOf } from '../../../src/runs/records/outages.ts';
 
 const flow = (name: { user: string } | { queue: string }, backAt: number) =>
   ({

@@ -1,25 +1,25 @@
 import { createHash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { ManagementApi } from '../../../src/api/management-api.js';
-import type { Cluster } from '../../../src/cluster/cluster.js';
-import { packed, parameterLimitBytes, someCount, unpacked } from '../../../src/cluster/stored-runs/packed-records.js';
-import { checkStored, NewerRecord, UnreadableRecord } from '../../../src/cluster/stored-runs/stored-version.js';
-import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.js';
-import { recordSizeVerdicts } from '../../../src/operations/move-vhost/record-size.js';
-import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.js';
+import type { ManagementApi } from '../../../src/api/management-api.ts';
+import type { Cluster } from '../../../src/cluster/cluster.ts';
+import { packed, parameterLimitBytes, someCount, unpacked } from '../../../src/cluster/stored-runs/packed-records.ts';
+import { checkStored, NewerRecord, UnreadableRecord } from '../../../src/cluster/stored-runs/stored-version.ts';
+import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.ts';
+import { recordSizeVerdicts } from '../../../src/operations/move-vhost/record-size.ts';
+import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.ts';
 import {
   type Migration,
   parseMigration,
   readMigrations,
   storeMigration,
-} from '../../../src/runs/migration/plan/record.js';
-import { endRecordFindings } from '../../../src/runs/migration/plan/record-size.js';
-import { referenceSpeed } from '../../../src/runs/migration/plan/speed.js';
-import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.js';
-import { checkPlanSize } from '../../../src/runs/planning/plan-size.js';
-import type { Plan } from '../../../src/runs/records/plan.js';
-import { seeded } from '../../helpers/properties.js';
+} from '../../../src/runs/migration/plan/record.ts';
+import { endRecordFindings } from '../../../src/runs/migration/plan/record-size.ts';
+import { referenceSpeed } from '../../../src/runs/migration/plan/speed.ts';
+import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.ts';
+import { checkPlanSize } from '../../../src/runs/planning/plan-size.ts';
+import type { Plan } from '../../../src/runs/records/plan.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 /** A broker that keeps one global parameter. */
 function broker(version: string) {

@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Clock, systemClock } from '../../../src/async/clock.js';
-import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
-import { waitUntil } from '../../../src/runs/engine/wait-until.js';
-import { awaitPositions, LagTracker } from '../../../src/runs/rolling/await-positions.js';
-import { compareReplicas } from '../../../src/runs/rolling/replica-lag.js';
-import { seeded } from '../../helpers/properties.js';
+import { type Clock, systemClock } from '../../../src/async/clock.ts';
+import type { NodeContext } from '../../../src/runs/engine/node-turn.ts';
+import { waitUntil } from '../../../src/runs/engine/wait-until.ts';
+import { awaitPositions, LagTracker } from '../../../src/runs/rolling/await-positions.ts';
+import { compareReplicas } from '../../../src/runs/rolling/replica-lag.ts';
+import { seeded } from '../../helpers/properties.ts';
 
 type Position = number | 'unknown';
 

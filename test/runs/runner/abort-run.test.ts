@@ -1,21 +1,21 @@
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
-import { ApiUnavailable } from '../../../src/api/errors.js';
-import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.js';
-import { rollingUpgrade } from '../../../src/operations/rolling-upgrade/procedure.js';
-import { Paused } from '../../../src/runs/engine/engine.js';
-import * as nodeFacts from '../../../src/runs/engine/node-facts.js';
-import { checkAborted } from '../../operations/simulation/final-checks.js';
-import { crash, powerOff } from '../../operations/simulation/machine.js';
-import { endedOf, openScene, type Scene, type SceneOptions, series } from '../../operations/simulation/scene.js';
-import type { SimulatedNode } from '../../operations/simulation/world.js';
+import { ApiUnavailable } from '../../../src/api/errors.ts';
+import { CheckFailed, ConfigError, Interrupted, NotPermitted } from '../../../src/errors.ts';
+import { rollingUpgrade } from '../../../src/operations/rolling-upgrade/procedure.ts';
+import { Paused } from '../../../src/runs/engine/engine.ts';
+import * as nodeFacts from '../../../src/runs/engine/node-facts.ts';
+import { checkAborted } from '../../operations/simulation/final-checks.ts';
+import { crash, powerOff } from '../../operations/simulation/machine.ts';
+import { endedOf, openScene, type Scene, type SceneOptions, series } from '../../operations/simulation/scene.ts';
+import type { SimulatedNode } from '../../operations/simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { type ManagementApi, path } from '../../../src/api/management-api.js';
-import { FailoverApi } from '../../../src/cluster/failover-api.js';
-import { throughGate } from '../../../src/cluster/write-gate.js';
-import { Locked, Unavailable } from '../../../src/errors.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { asLockHolder } from '../../../src/runs/runner/guard-writes.js';
+import { type ManagementApi, path } from '../../../src/api/management-api.ts';
+import { FailoverApi } from '../../../src/cluster/failover-api.ts';
+import { throughGate } from '../../../src/cluster/write-gate.ts';
+import { Locked, Unavailable } from '../../../src/errors.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { asLockHolder } from '../../../src/runs/runner/guard-writes.ts';
 
 /** A run on two nodes. `onSend` and `onCheck` stand for what happens while a request is under way. */
 function scene() {

@@ -1,19 +1,19 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { toStored } from '../../../src/checks/preflight/verdict.js';
-import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.js';
-import { CheckFailed, Locked } from '../../../src/errors.js';
-import { leftoverHoldWarnings } from '../../../src/operations/rolling-upgrade/leftover-holds.js';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { useTool } from '../../operations/simulation/operator.js';
-import { openScene, type Scene, type SceneOptions } from '../../operations/simulation/scene.js';
+import { toStored } from '../../../src/checks/preflight/verdict.ts';
+import { lockParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
+import { CheckFailed, Locked } from '../../../src/errors.ts';
+import { leftoverHoldWarnings } from '../../../src/operations/rolling-upgrade/leftover-holds.ts';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import { useTool } from '../../operations/simulation/operator.ts';
+import { openScene, type Scene, type SceneOptions } from '../../operations/simulation/scene.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let scene: Scene | undefined;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withoutLock } from '../../../src/runs/steps/before-nodes.js';
+import { withoutLock } from '../../../src/runs/steps/before-nodes.ts';
 
 it('leaves definitions unchanged if no run is in progress', () => {
   const text = '{ "global_parameters":[ {"name":"cluster_name","value":"prod"} ], "big": 12345678901234567890 }';

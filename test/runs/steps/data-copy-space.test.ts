@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { systemClock } from '../../../src/async/clock.js';
-import type { Override } from '../../../src/cluster/stored-runs/run-options.js';
-import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
-import { Stopwatch } from '../../../src/runs/engine/open-engine.js';
-import { createDataCopy } from '../../../src/runs/steps/data-copy.js';
-import { describeUnless, noRoot } from '../../helpers/skipping.js';
-import { BrokerHome } from '../../operations/broker-home.js';
+import { systemClock } from '../../../src/async/clock.ts';
+import type { Override } from '../../../src/cluster/stored-runs/run-options.ts';
+import type { NodeContext } from '../../../src/runs/engine/node-turn.ts';
+import { Stopwatch } from '../../../src/runs/engine/open-engine.ts';
+import { createDataCopy } from '../../../src/runs/steps/data-copy.ts';
+import { describeUnless, noRoot } from '../../helpers/skipping.ts';
+import { BrokerHome } from '../../operations/broker-home.ts';
 
 /** 1000 kB of data on a disk that reports the given free space. */
 async function keep(free: number, limit: number, overrides: readonly Override[] = []): Promise<boolean> {

@@ -1,15 +1,15 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { crash, powerOff, powerOn, startBroker } from '../../operations/simulation/machine.js';
-import { openScene, type Scene, series } from '../../operations/simulation/scene.js';
-import type { SimulatedNode } from '../../operations/simulation/world.js';
+import { crash, powerOff, powerOn, startBroker } from '../../operations/simulation/machine.ts';
+import { openScene, type Scene, series } from '../../operations/simulation/scene.ts';
+import type { SimulatedNode } from '../../operations/simulation/world.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

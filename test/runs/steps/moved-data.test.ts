@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { machineFacts } from '../../../src/checks/survey/take-survey.js';
-import type { Member } from '../../../src/cluster/stored-runs/member.js';
-import type { NodeContext } from '../../../src/runs/engine/node-turn.js';
+import { machineFacts } from '../../../src/checks/survey/take-survey.ts';
+import type { Member } from '../../../src/cluster/stored-runs/member.ts';
+import type { NodeContext } from '../../../src/runs/engine/node-turn.ts';
 import {
   createDataCopy,
   dropDataCopy,
@@ -10,9 +10,9 @@ import {
   prepareDataCopy,
   restoreData,
   restoreDataLines,
-} from '../../../src/runs/steps/data-copy.js';
-import { describeUnless, noRoot } from '../../helpers/skipping.js';
-import { BrokerHome, nobody } from '../../operations/broker-home.js';
+} from '../../../src/runs/steps/data-copy.ts';
+import { describeUnless, noRoot } from '../../helpers/skipping.ts';
+import { BrokerHome, nobody } from '../../operations/broker-home.ts';
 
 const name = 'rabbit@mq1';
 

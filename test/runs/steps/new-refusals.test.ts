@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Refusal } from '../../../src/checks/applications/refusal.js';
-import type { ApplicationNotes } from '../../../src/runs/steps/application-notes.js';
-import { isRepeated, withoutLockOuts } from '../../../src/runs/steps/new-refusals.js';
+import type { Refusal } from '../../../src/checks/applications/refusal.ts';
+import type { ApplicationNotes } from '../../../src/runs/steps/application-notes.ts';
+import { isRepeated, withoutLockOuts } from '../../../src/runs/steps/new-refusals.ts';
 
 const notes = { lockOuts: [{ vhost: 'shop', until: 10_000 }, { vhost: 'closed' }] } as unknown as ApplicationNotes;
 

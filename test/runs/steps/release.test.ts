@@ -1,8 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import { CheckFailed, ConfigError, NotPermitted, TimedOut, Unavailable } from '../../../src/errors.js';
-import { rollingUpgradeSpec } from '../../../src/operations/rolling-upgrade/spec.js';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { release } from '../../../src/runs/steps/after-nodes.js';
+import { CheckFailed, ConfigError, NotPermitted, TimedOut, Unavailable } from '../../../src/errors.ts';
+import { rollingUpgradeSpec } from '../../../src/operations/rolling-upgrade/spec.ts';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { release } from '../../../src/runs/steps/after-nodes.ts';
 
 /** An upgrade of one node, whose machine fails when the package hold is restored. */
 function upgradeFailingWith(failure: Error, overrides: readonly string[]) {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { planStreamMoves } from '../../../src/runs/steps/stream-leaders.js';
+import { planStreamMoves } from '../../../src/runs/steps/stream-leaders.ts';
 
 const stream = (leader: string, online = ['a', 'b', 'c']) => ({
   type: 'stream',

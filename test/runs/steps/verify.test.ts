@@ -1,15 +1,15 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import type { Fate } from '../../operations/simulation/life.js';
-import { endedOf, openScene, type Scene } from '../../operations/simulation/scene.js';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import type { Fate } from '../../operations/simulation/life.ts';
+import { endedOf, openScene, type Scene } from '../../operations/simulation/scene.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 let current: Scene | undefined;

@@ -1,23 +1,23 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { channelError, nodeDown, stamp, wrongType } from '../../checks/applications/log-lines.js';
-import { openScene, type Scene, type SceneOptions, statesOf } from '../../operations/simulation/scene.js';
-import { prepareWay, versionsIn, wayFrom } from '../../operations/upgrade-via/way-scene.js';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import { channelError, nodeDown, stamp, wrongType } from '../../checks/applications/log-lines.ts';
+import { openScene, type Scene, type SceneOptions, statesOf } from '../../operations/simulation/scene.ts';
+import { prepareWay, versionsIn, wayFrom } from '../../operations/upgrade-via/way-scene.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
-  openOutsiders: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedOutsiders,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
+  openOutsiders: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedOutsiders,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/machines/packages/package-systems.js', async (original) => ({
+vi.mock('../../../src/machines/packages/package-systems.ts', async (original) => ({
   ...(await original<object>()),
-  availableVersions: (await import('../../operations/upgrade-via/way-scene.js')).offeredVersions,
+  availableVersions: (await import('../../operations/upgrade-via/way-scene.ts')).offeredVersions,
 }));
 
 function open(options: SceneOptions = {}): Scene {

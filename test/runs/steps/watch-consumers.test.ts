@@ -1,17 +1,17 @@
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { endedOf, openScene, patch, type SceneOptions, series } from '../../operations/simulation/scene.js';
-import { storedPath } from '../../operations/stored-run.js';
+import { endedOf, openScene, patch, type SceneOptions, series } from '../../operations/simulation/scene.ts';
+import { storedPath } from '../../operations/stored-run.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
-  openOutsiders: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedOutsiders,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
+  openOutsiders: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedOutsiders,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
 
 const [home, other] = ['rabbit@mq2', 'rabbit@mq1'];

@@ -1,27 +1,27 @@
 import { copyFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { runReport, runReportText } from '../../../src/runs/progress/history-text.js';
-import { lastMessageText, outageLines } from '../../../src/runs/progress/outage-text.js';
-import { recordedRuns } from '../../../src/runs/records/journal.js';
-import { recordedApplications } from '../../../src/runs/steps/application-report.js';
-import { channelError, nodeDown, stamp, wrongType } from '../../checks/applications/log-lines.js';
-import { openScene, type Scene, type SceneOptions, statesOf } from '../../operations/simulation/scene.js';
-import { storedPath } from '../../operations/stored-run.js';
-import { prepareWay, wayFrom } from '../../operations/upgrade-via/way-scene.js';
+import { runReport, runReportText } from '../../../src/runs/progress/history-text.ts';
+import { lastMessageText, outageLines } from '../../../src/runs/progress/outage-text.ts';
+import { recordedRuns } from '../../../src/runs/records/journal.ts';
+import { recordedApplications } from '../../../src/runs/steps/application-report.ts';
+import { channelError, nodeDown, stamp, wrongType } from '../../checks/applications/log-lines.ts';
+import { openScene, type Scene, type SceneOptions, statesOf } from '../../operations/simulation/scene.ts';
+import { storedPath } from '../../operations/stored-run.ts';
+import { prepareWay, wayFrom } from '../../operations/upgrade-via/way-scene.ts';
 
-vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.js'));
-vi.mock('../../../src/runs/reach/open-members.js', async () => ({
-  openMembers: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedMembers,
-  openOutsiders: (await import('../../operations/simulation/simulated-cluster.js')).openSimulatedOutsiders,
+vi.mock('node:fs/promises', () => import('../../operations/simulation/files-at-once.ts'));
+vi.mock('../../../src/runs/reach/open-members.ts', async () => ({
+  openMembers: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedMembers,
+  openOutsiders: (await import('../../operations/simulation/simulated-cluster.ts')).openSimulatedOutsiders,
 }));
-vi.mock('../../../src/cluster/stored-runs/lock-record.js', async (original) => ({
-  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.js')>()),
-  thisOwner: (await import('../../operations/simulation/owner.js')).thisSimulatedOwner,
+vi.mock('../../../src/cluster/stored-runs/lock-record.ts', async (original) => ({
+  ...(await original<typeof import('../../../src/cluster/stored-runs/lock-record.ts')>()),
+  thisOwner: (await import('../../operations/simulation/owner.ts')).thisSimulatedOwner,
 }));
-vi.mock('../../../src/machines/packages/package-systems.js', async (original) => ({
+vi.mock('../../../src/machines/packages/package-systems.ts', async (original) => ({
   ...(await original<object>()),
-  availableVersions: (await import('../../operations/upgrade-via/way-scene.js')).offeredVersions,
+  availableVersions: (await import('../../operations/upgrade-via/way-scene.ts')).offeredVersions,
 }));
 
 /** The user app publishes a message a second to `orders`, and takes it, except during the breaks. */

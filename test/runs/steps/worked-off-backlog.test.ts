@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { judgeFlows, keyOf, type WatchedFlow } from '../../../src/checks/applications/steady-flows.js';
-import { type Engine, Paused } from '../../../src/runs/engine/engine.js';
-import { noteFlows, watchFlows } from '../../../src/runs/steps/watch-flows.js';
+import { judgeFlows, keyOf, type WatchedFlow } from '../../../src/checks/applications/steady-flows.ts';
+import { type Engine, Paused } from '../../../src/runs/engine/engine.ts';
+import { noteFlows, watchFlows } from '../../../src/runs/steps/watch-flows.ts';
 
 type Asked = { query: Record<string, number> };
 

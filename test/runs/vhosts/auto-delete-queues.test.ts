@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Engine } from '../../../src/runs/engine/engine.js';
-import { refuseAutoDeleteLoss } from '../../../src/runs/vhosts/auto-delete-queues.js';
-import { fakeApi, type Seen } from '../../commands/fakes.js';
+import type { Engine } from '../../../src/runs/engine/engine.ts';
+import { refuseAutoDeleteLoss } from '../../../src/runs/vhosts/auto-delete-queues.ts';
+import { fakeApi, type Seen } from '../../commands/fakes.ts';
 
 const usual = { counts: [50], consumers: 1, rate: 0, exclusive: false, statistics: true, plan: {} };
 

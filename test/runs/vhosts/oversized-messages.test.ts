@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { Override } from '../../../src/cluster/stored-runs/run-options.js';
-import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.js';
-import { referenceSpeed } from '../../../src/runs/migration/plan/speed.js';
-import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.js';
-import { oversizedFindings, sampleBacklogs } from '../../../src/runs/vhosts/oversized-messages.js';
-import { fakeApi } from '../../commands/fakes.js';
+import type { Override } from '../../../src/cluster/stored-runs/run-options.ts';
+import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.ts';
+import { referenceSpeed } from '../../../src/runs/migration/plan/speed.ts';
+import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.ts';
+import { oversizedFindings, sampleBacklogs } from '../../../src/runs/vhosts/oversized-messages.ts';
+import { fakeApi } from '../../commands/fakes.ts';
 
 const mib = 2 ** 20;
 const [certain, possible] = [[['blocker', undefined]], [['blocker', 'oversized-messages']]];

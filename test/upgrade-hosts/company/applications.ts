@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../lab/child-process.js';
-import type { Lab } from '../../lab/lab.js';
+import { run } from '../../lab/child-process.ts';
+import type { Lab } from '../../lab/lab.ts';
 
 const python = '/usr/bin/python3';
 const services = {

@@ -1,9 +1,9 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import type { Lab } from '../../lab/lab.js';
-import { packagesOf, presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
+import type { Lab } from '../../lab/lab.ts';
+import { packagesOf, presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
 
 /** Forms the cluster from its boot definitions, and offers it the packages of each hop. */
 export async function buildCluster(lab: Lab): Promise<void> {

@@ -1,12 +1,12 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { makeOnce } from '../../lab/cache.js';
-import { run } from '../../lab/child-process.js';
-import { installMissing, installWithoutStarting } from '../../lab/debian-packages.js';
-import { labRoot } from '../../lab/places.js';
-import { reportToStderr as report } from '../../lab/report.js';
-import { Programs } from '../programs.js';
+import { makeOnce } from '../../lab/cache.ts';
+import { run } from '../../lab/child-process.ts';
+import { installMissing, installWithoutStarting } from '../../lab/debian-packages.ts';
+import { labRoot } from '../../lab/places.ts';
+import { reportToStderr as report } from '../../lab/report.ts';
+import { Programs } from '../programs.ts';
 
 const debianPackages = [
   ...['default-jdk-headless', 'librabbitmq-client-java', 'ruby-bunny', 'python3-aio-pika'],

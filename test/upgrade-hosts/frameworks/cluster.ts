@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { typeLine } from '../../hosts/typed-lines.js';
-import type { Lab } from '../../lab/lab.js';
-import { packagesOf, presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import type { Applications } from './applications.js';
+import { typeLine } from '../../hosts/typed-lines.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { packagesOf, presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import type { Applications } from './applications.ts';
 
 const advancedConfig = `[{rabbit, [{consumer_timeout, undefined}, {queue_master_locator, <<"min-masters">>},
   {mirroring_sync_batch_size, 1024}, {cluster_partition_handling, pause_minority}]}].`;

@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import { quoteWords } from '../../../src/text/quote.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import type { Applications } from './applications.js';
-import { Operator } from './operator.js';
+import { quoteWords } from '../../../src/text/quote.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import type { Applications } from './applications.ts';
+import { Operator } from './operator.ts';
 
 export type Colour = 'blue' | 'green';
 

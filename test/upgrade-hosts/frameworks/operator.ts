@@ -2,9 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
-import { typeLine } from '../../hosts/typed-lines.js';
-import type { Lab } from '../../lab/lab.js';
-import { reportToStderr } from '../../lab/report.js';
+import { typeLine } from '../../hosts/typed-lines.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { reportToStderr } from '../../lab/report.ts';
 
 interface Decision {
   readonly kind: 'blocker' | 'override' | 'warning' | 'confirmation' | 'pause';

@@ -1,16 +1,16 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { commandLinesIn } from '../../cli/example-words.js';
-import { asAdministrator } from '../../hosts/as-administrator.js';
-import { Operator } from '../../hosts/operator.js';
-import { members, toolSays } from '../../hosts/states.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { declareAndPublish } from '../../traffic/declare-again.js';
-import { countMessages } from '../../traffic/messages-kept.js';
-import { expectDone } from '../run-with-fault.js';
-import { UpgradeOperator } from '../upgrade-operator.js';
+import { commandLinesIn } from '../../cli/example-words.ts';
+import { asAdministrator } from '../../hosts/as-administrator.ts';
+import { Operator } from '../../hosts/operator.ts';
+import { members, toolSays } from '../../hosts/states.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { declareAndPublish } from '../../traffic/declare-again.ts';
+import { countMessages } from '../../traffic/messages-kept.ts';
+import { expectDone } from '../run-with-fault.ts';
+import { UpgradeOperator } from '../upgrade-operator.ts';
 
 const labs = [
   { suite: 'bullseye', prefix: 'ndo', hasKhepri: false },

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConfirmChannel } from 'amqplib';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { Sessions } from '../../traffic/sessions.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { Sessions } from '../../traffic/sessions.ts';
 
 /** The application of a case. It numbers its messages, and knows which of them the cluster owes it. */
 export class Clients {
@@ -13,10 +13,13 @@ export class Clients {
   #isRunning = true;
   readonly #background: Promise<void>[] = [];
 
-  constructor(
-    public vhost: string,
-    readonly login: { readonly username: string; readonly password: string },
-  ) {}
+  public vhost: string;
+  readonly login: { readonly username: string; readonly password: string };
+
+  constructor(vhost: string, login: { readonly username: string; readonly password: string }) {
+    this.vhost = vhost;
+    this.login = login;
+  }
 
   /** Works on a new connection. Throws if that fails, or takes longer than `seconds`. */
   async through<T>(host: LabHost, work: (channel: ConfirmChannel) => Promise<T>, seconds = 60): Promise<T> {

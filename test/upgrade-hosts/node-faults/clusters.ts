@@ -1,6 +1,6 @@
-import { outputOf } from '../../hosts/states.js';
-import type { Lab } from '../../lab/lab.js';
-import { saveCluster } from '../../lab/saved-cluster.js';
+import { outputOf } from '../../hosts/states.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { saveCluster } from '../../lab/saved-cluster.ts';
 
 /** Mnesia with each way to handle a partition, and Khepri. */
 export const clusters = {

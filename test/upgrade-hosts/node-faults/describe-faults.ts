@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { buildCluster, type ClusterKind, clusters } from './clusters.js';
-import { allRows } from './rows.js';
-import { results, runCase } from './run-case.js';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { buildCluster, type ClusterKind, clusters } from './clusters.ts';
+import { allRows } from './rows.ts';
+import { results, runCase } from './run-case.ts';
 
 /** Describes the rows of one kind of cluster, or those of them that RABBITCTL_FAULT_ROWS matches. They share a lab. */
 export function describeFaults(kind: ClusterKind, among = allRows()): void {

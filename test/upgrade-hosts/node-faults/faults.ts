@@ -1,8 +1,8 @@
-import { toolSays } from '../../hosts/states.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { usualLimit } from '../whole-cluster.js';
-import type { Scene } from './scene.js';
+import { toolSays } from '../../hosts/states.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { usualLimit } from '../whole-cluster.ts';
+import type { Scene } from './scene.ts';
 
 type Act = (victim: LabHost, scene: Scene) => Promise<unknown>;
 

@@ -1,20 +1,23 @@
 import assert from 'node:assert/strict';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { expectWhole } from '../whole-cluster.js';
-import { answers } from './faults.js';
-import type { Row } from './rows.js';
-import type { ListedQueue, Scene } from './scene.js';
-import type { Said } from './terminal.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { expectWhole } from '../whole-cluster.ts';
+import { answers } from './faults.ts';
+import type { Row } from './rows.ts';
+import type { ListedQueue, Scene } from './scene.ts';
+import type { Said } from './terminal.ts';
 
 /** Collects what is wrong in a case, so that one problem does not hide the next. */
 export class Judge {
   readonly problems: string[] = [];
 
-  constructor(
-    readonly scene: Scene,
-    readonly row: Row,
-  ) {}
+  readonly scene: Scene;
+  readonly row: Row;
+
+  constructor(scene: Scene, row: Row) {
+    this.scene = scene;
+    this.row = row;
+  }
 
   /** Records a problem if `check` throws. */
   async demand(rule: string, check: () => Promise<unknown>): Promise<void> {

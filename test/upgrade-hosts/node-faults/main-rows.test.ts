@@ -1,6 +1,6 @@
 // The cases that CI runs. They share a lab.
-import { describeFaults } from './describe-faults.js';
-import { rowNamed } from './rows.js';
+import { describeFaults } from './describe-faults.ts';
+import { rowNamed } from './rows.ts';
 
 const names = [
   'change-quorum replace/deletion kill third 4.2',

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { installedOn, publishVersions } from '../cluster-of-lab.js';
-import type { Operation } from './operation.js';
-import type { Scene } from './scene.js';
-import { adviceIn } from './terminal.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { installedOn, publishVersions } from '../cluster-of-lab.ts';
+import type { Operation } from './operation.ts';
+import type { Scene } from './scene.ts';
+import { adviceIn } from './terminal.ts';
 
 /** An operation beside a full quorum queue, which must end with a replica on each member. */
 const onNodes = (line: (scene: Scene) => string | Promise<string>): Omit<Operation, 'risky'> => ({

@@ -1,9 +1,9 @@
-import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import type { ClusterKind } from './clusters.js';
-import type { Fault } from './faults.js';
-import type { Scene } from './scene.js';
-import type { Said } from './terminal.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import type { ClusterKind } from './clusters.ts';
+import type { Fault } from './faults.ts';
+import type { Scene } from './scene.ts';
+import type { Said } from './terminal.ts';
 
 /** The roles of `Scene`. */
 export type Victim = 'asked' | 'leader' | 'third';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LabHost } from '../../lab/lab-host.js';
+import type { LabHost } from '../../lab/lab-host.ts';
 
 /** In ms: the broker has begun the work of a request, and has not finished the deletion of a quorum queue. */
 const cutAfter = 30;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
-import { until } from '../../lab/until.js';
-import type { Operation } from './operation.js';
-import type { Scene } from './scene.js';
-import { adviceIn } from './terminal.js';
+import { until } from '../../lab/until.ts';
+import type { Operation } from './operation.ts';
+import type { Scene } from './scene.ts';
+import { adviceIn } from './terminal.ts';
 
 const hasShovel = async (scene: Scene) => (await scene.names('parameters/shovel')).length > 0;
 const hasShrunk = async (scene: Scene) => (await scene.count('orders')) < scene.backlog * 0.9;

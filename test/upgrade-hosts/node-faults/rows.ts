@@ -1,11 +1,11 @@
 import * as fc from 'fast-check';
-import type { RunKind } from '../../../src/cluster/stored-runs/run-kind.js';
-import { position, seeded } from '../../helpers/properties.js';
-import { type ClusterKind, clusters } from './clusters.js';
-import type { Fault } from './faults.js';
-import * as nodes from './node-operations.js';
-import type { Operation, Point, Victim } from './operation.js';
-import * as queues from './queue-operations.js';
+import type { RunKind } from '../../../src/cluster/stored-runs/run-kind.ts';
+import { position, seeded } from '../../helpers/properties.ts';
+import { type ClusterKind, clusters } from './clusters.ts';
+import type { Fault } from './faults.ts';
+import * as nodes from './node-operations.ts';
+import type { Operation, Point, Victim } from './operation.ts';
+import * as queues from './queue-operations.ts';
 
 /** A new kind of run does not compile until it has rows here, or a reason for having none. */
 const kinds: Readonly<Record<RunKind | 'no run', Readonly<Record<string, Operation>> | string>> = {

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { StateName } from '../../../src/cluster/stored-runs/state-name.js';
-import type { Lab } from '../../lab/lab.js';
-import { stopwatch } from '../../lab/report.js';
-import { until } from '../../lab/until.js';
-import { answers, faults } from './faults.js';
-import { Judge } from './judge.js';
-import { startProxy } from './proxy.js';
-import type { Row } from './rows.js';
-import { Scene } from './scene.js';
-import { Strike } from './strike.js';
-import { adviceIn, type Said, Terminal } from './terminal.js';
+import type { StateName } from '../../../src/cluster/stored-runs/state-name.ts';
+import type { Lab } from '../../lab/lab.ts';
+import { stopwatch } from '../../lab/report.ts';
+import { until } from '../../lab/until.ts';
+import { answers, faults } from './faults.ts';
+import { Judge } from './judge.ts';
+import { startProxy } from './proxy.ts';
+import type { Row } from './rows.ts';
+import { Scene } from './scene.ts';
+import { Strike } from './strike.ts';
+import { adviceIn, type Said, Terminal } from './terminal.ts';
 
 export const results = process.env.RABBITCTL_FAULT_RESULTS ?? '.cache/node-faults';
 

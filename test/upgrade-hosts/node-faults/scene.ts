@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { asAdministrator } from '../../hosts/as-administrator.js';
-import type { Lab } from '../../lab/lab.js';
-import type { LabHost } from '../../lab/lab-host.js';
-import { until } from '../../lab/until.js';
-import { Clients } from './clients.js';
-import { type ClusterKind, clusters } from './clusters.js';
-import type { Terminal } from './terminal.js';
+import { asAdministrator } from '../../hosts/as-administrator.ts';
+import type { Lab } from '../../lab/lab.ts';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { until } from '../../lab/until.ts';
+import { Clients } from './clients.ts';
+import { type ClusterKind, clusters } from './clusters.ts';
+import type { Terminal } from './terminal.ts';
 
 export interface ListedQueue {
   readonly vhost: string;
@@ -37,13 +37,24 @@ export class Scene {
   readonly clients: Clients;
   readonly queues = new Map<string, 'classic' | 'quorum'>();
 
+  readonly lab: Lab;
+  readonly terminal: Terminal;
+  readonly cluster: ClusterKind;
+  readonly backlog: number;
+  readonly vhost;
+
   constructor(
-    readonly lab: Lab,
-    readonly terminal: Terminal,
-    readonly cluster: ClusterKind,
-    readonly backlog: number,
-    readonly vhost = `shop-${randomBytes(3).toString('hex')}`,
+    lab: Lab,
+    terminal: Terminal,
+    cluster: ClusterKind,
+    backlog: number,
+    vhost = `shop-${randomBytes(3).toString('hex')}`,
   ) {
+    this.lab = lab;
+    this.terminal = terminal;
+    this.cluster = cluster;
+    this.backlog = backlog;
+    this.vhost = vhost;
     [this.asked, this.leader, this.third] = lab.hosts as [LabHost, LabHost, LabHost];
     this.witness = this.asked;
     this.clients = new Clients(this.vhost, { username: 'app', password: lab.password });

@@ -1,10 +1,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../../lab/until.js';
-import { faults } from './faults.js';
-import type { Row } from './rows.js';
-import type { Scene } from './scene.js';
-import type { OnLine } from './terminal.js';
+import { until } from '../../lab/until.ts';
+import { faults } from './faults.ts';
+import type { Row } from './rows.ts';
+import type { Scene } from './scene.ts';
+import type { OnLine } from './terminal.ts';
 
 const requests: Readonly<Record<string, RegExp>> = {
   deletion: /^DELETE \/api\/queues\/[^/]+\/(?!rabbitctl)[^/]+$/,
@@ -21,10 +21,12 @@ export class Strike {
   begun: Promise<unknown> | undefined;
   #child: ChildProcess | undefined;
 
-  constructor(
-    readonly scene: Scene,
-    readonly row: Row,
-  ) {
+  readonly scene: Scene;
+  readonly row: Row;
+
+  constructor(scene: Scene, row: Row) {
+    this.scene = scene;
+    this.row = row;
     this.request = requests[row.point ?? ''] ?? (row.fault === 'cut' ? anyWrite : undefined);
   }
 

@@ -1,3 +1,3 @@
-import { describeFaults } from './describe-faults.js';
+import { describeFaults } from './describe-faults.ts';
 
 describeFaults('4.2');

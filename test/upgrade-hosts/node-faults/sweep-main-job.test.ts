@@ -1,20 +1,20 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { LabHost } from '../../lab/lab-host.js';
-import { rabbitVersionAt } from '../../lab/management.js';
-import { packagesOf, presentPackages } from '../../lab/packages.js';
-import { publish } from '../../lab/repository.js';
-import { until } from '../../lab/until.js';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { startTraffic } from '../../traffic/traffic.js';
-import { expectServed } from '../traffic-through.js';
-import { Judge } from './judge.js';
-import { rowNamed } from './rows.js';
-import { heal, results, wayOut } from './run-case.js';
-import { Scene } from './scene.js';
-import { Strike } from './strike.js';
-import { type OnLine, Terminal } from './terminal.js';
+import type { LabHost } from '../../lab/lab-host.ts';
+import { rabbitVersionAt } from '../../lab/management.ts';
+import { packagesOf, presentPackages } from '../../lab/packages.ts';
+import { publish } from '../../lab/repository.ts';
+import { until } from '../../lab/until.ts';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { startTraffic } from '../../traffic/traffic.ts';
+import { expectServed } from '../traffic-through.ts';
+import { Judge } from './judge.ts';
+import { rowNamed } from './rows.ts';
+import { heal, results, wayOut } from './run-case.ts';
+import { Scene } from './scene.ts';
+import { Strike } from './strike.ts';
+import { type OnLine, Terminal } from './terminal.ts';
 
 /** In ms: how long each killed broker stays down, and the longest gap between two confirms. */
 const [downTime, gapLimit] = [30_000, 240_000];

@@ -1,8 +1,8 @@
 import { beforeAll, expect, test } from 'vitest';
-import { withOwnLab } from '../../lab/with-own-lab.js';
-import { buildCluster, clusters } from './clusters.js';
-import { MoveCase } from './move-vhost-case.js';
-import { results } from './run-case.js';
+import { withOwnLab } from '../../lab/with-own-lab.ts';
+import { buildCluster, clusters } from './clusters.ts';
+import { MoveCase } from './move-vhost-case.ts';
+import { results } from './run-case.ts';
 
 const rows = [
   'source move/midway kill asked 4.3',

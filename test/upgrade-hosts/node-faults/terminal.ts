@@ -4,9 +4,9 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { commandLinesIn } from '../../cli/example-words.js';
-import { Operator } from '../../hosts/operator.js';
-import type { Lab } from '../../lab/lab.js';
+import { commandLinesIn } from '../../cli/example-words.ts';
+import { Operator } from '../../hosts/operator.ts';
+import type { Lab } from '../../lab/lab.ts';
 
 export interface Said {
   readonly code: number;
@@ -26,10 +26,10 @@ export class Terminal {
   deadline = 400;
   readonly #children: ChildProcess[] = [];
 
-  constructor(
-    lab: Lab,
-    readonly transcript: string,
-  ) {
+  readonly transcript: string;
+
+  constructor(lab: Lab, transcript: string) {
+    this.transcript = transcript;
     this.operator = new Operator(lab, { hosts: lab.hosts });
     mkdirSync(dirname(transcript), { recursive: true });
     writeFileSync(transcript, '');

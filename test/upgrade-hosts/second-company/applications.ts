@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
-import { run } from '../../lab/child-process.js';
-import { Programs } from '../programs.js';
+import { run } from '../../lab/child-process.ts';
+import { Programs } from '../programs.ts';
 
 /** The client libraries that only this story needs. */
 const libraries = [

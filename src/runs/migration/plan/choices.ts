@@ -1,19 +1,19 @@
 // Two options of a conversion avoid a loss, and each has a price. So a plan prints them, and the operator chooses.
 
-import { joinNames, queueSubjects } from '../../../checks/finding.js';
-import type { Verdict } from '../../../checks/preflight/verdict.js';
-import { joinQueues } from '../../../checks/queue-list.js';
-import { type ConversionChoices, vhostOfQueueType } from '../../../cluster/stored-runs/run-options.js';
-import { reasonOfLease, reasonToStay } from '../../../queues/quorum/convert.js';
-import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.js';
-import { atLeastOncePrice, isAtLeastOnce } from '../../../queues/quorum/settings.js';
-import { deadLetterRoute } from '../../../queues/rules/policy.js';
-import { lengthLimitsOf, refusesExcess } from '../../../queues/rules/room.js';
-import { reachedQueues } from '../../../queues/rules/routes.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { about, inVhost } from '../../vhosts/findings.js';
-import type { MigrationSurvey, VhostSurvey } from './survey.js';
-import { convertedQueues, keepsDeadLetters, type Selection, type VhostPlan } from './vhost-plan.js';
+import { joinNames, queueSubjects } from '../../../checks/finding.ts';
+import type { Verdict } from '../../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../../checks/queue-list.ts';
+import { type ConversionChoices, vhostOfQueueType } from '../../../cluster/stored-runs/run-options.ts';
+import { reasonOfLease, reasonToStay } from '../../../queues/quorum/convert.ts';
+import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
+import { atLeastOncePrice, isAtLeastOnce } from '../../../queues/quorum/settings.ts';
+import { deadLetterRoute } from '../../../queues/rules/policy.ts';
+import { lengthLimitsOf, refusesExcess } from '../../../queues/rules/room.ts';
+import { reachedQueues } from '../../../queues/rules/routes.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { about, inVhost } from '../../vhosts/findings.ts';
+import type { MigrationSurvey, VhostSurvey } from './survey.ts';
+import { convertedQueues, keepsDeadLetters, type Selection, type VhostPlan } from './vhost-plan.ts';
 
 /** Names the application whose queues stay classic only because the default queue type quorum was not chosen. */
 export function expiringVerdicts(

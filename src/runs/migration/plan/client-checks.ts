@@ -1,23 +1,23 @@
-import type { Consumer } from '../../../api/connections.js';
-import { defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.js';
-import { joinNames, type Subject } from '../../../checks/finding.js';
-import { bootVerdicts } from '../../../checks/preflight/boot-definitions.js';
-import { withGlobalPrefetch } from '../../../checks/preflight/global-prefetch.js';
+import type { Consumer } from '../../../api/connections.ts';
+import { defaultQueueTypeOf, listVhosts } from '../../../api/vhosts.ts';
+import { joinNames, type Subject } from '../../../checks/finding.ts';
+import { bootVerdicts } from '../../../checks/preflight/boot-definitions.ts';
+import { withGlobalPrefetch } from '../../../checks/preflight/global-prefetch.ts';
 import {
   notChecked,
   type RunFinding,
   toVerdicts,
   type Verdict,
   withAdvice,
-} from '../../../checks/preflight/verdict.js';
-import type { Cluster } from '../../../cluster/cluster.js';
-import { listOf } from '../../../definitions/document.js';
-import { canRelaxUntyped, redeclarationOutcome, relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
-import { commandToType, settingCommands } from '../../../text/advice.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { about, advisingSelection, finding } from '../../vhosts/findings.js';
-import { type MigrationSurvey, readSettings, type VhostSurvey } from './survey.js';
-import { convertedQueues, hasRelaxedNodes, type VhostPlan } from './vhost-plan.js';
+} from '../../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import { listOf } from '../../../definitions/document.ts';
+import { canRelaxUntyped, redeclarationOutcome, relaxedCheckSetting } from '../../../queues/quorum/redeclaration.ts';
+import { commandToType, settingCommands } from '../../../text/advice.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { about, advisingSelection, finding } from '../../vhosts/findings.ts';
+import { type MigrationSurvey, readSettings, type VhostSurvey } from './survey.ts';
+import { convertedQueues, hasRelaxedNodes, type VhostPlan } from './vhost-plan.ts';
 
 /** Reports the clients of one virtual host that the converted queues refuse, or treat differently. */
 export function clientFindings(survey: MigrationSurvey, vhost: VhostSurvey, plan: VhostPlan): readonly RunFinding[] {

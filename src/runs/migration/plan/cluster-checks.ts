@@ -1,12 +1,12 @@
-import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
-import { counted } from '../../../format/prose.js';
-import { commandToType } from '../../../text/advice.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { finding } from '../../vhosts/findings.js';
-import { smallDisks, smallMemory, unfitNodes } from '../../vhosts/node-room.js';
-import { knownPart, measuringBytes, measuringPrefix } from './speed.js';
-import type { MigrationSurvey } from './survey.js';
-import { convertedQueues, leastDiskBytes, type Selection, type VhostPlan } from './vhost-plan.js';
+import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.ts';
+import { counted } from '../../../format/prose.ts';
+import { commandToType } from '../../../text/advice.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { finding } from '../../vhosts/findings.ts';
+import { smallDisks, smallMemory, unfitNodes } from '../../vhosts/node-room.ts';
+import { knownPart, measuringBytes, measuringPrefix } from './speed.ts';
+import type { MigrationSurvey } from './survey.ts';
+import { convertedQueues, leastDiskBytes, type Selection, type VhostPlan } from './vhost-plan.ts';
 
 /** Checks that the nodes can carry out the plans. */
 export function clusterVerdicts(

@@ -1,6 +1,6 @@
-import { deadLetterRoute, limitOf } from '../../../queues/rules/policy.js';
-import { mustMatch, type Routes, reachedQueues } from '../../../queues/rules/routes.js';
-import type { PlannedQueue } from './vhost-plan.js';
+import { deadLetterRoute, limitOf } from '../../../queues/rules/policy.ts';
+import { mustMatch, type Routes, reachedQueues } from '../../../queues/rules/routes.ts';
+import type { PlannedQueue } from './vhost-plan.ts';
 
 /**
  * Returns the ms after which the new arguments delete waiting messages that the old ones kept or dead-lettered, or

@@ -1,15 +1,15 @@
 // Some queues keep their type and arguments, but their messages are not safe in them while clients are out. A run
 // holds these messages too, and gives them back.
 
-import type { Queue } from '../../../api/queues.js';
-import { isDeclarable } from '../../../definitions/own-objects.js';
-import { typeOfQueue } from '../../../queues/quorum/convert.js';
-import { deadLetterRoute, limitOf, policyDefinitionOf, type VhostPolicies } from '../../../queues/rules/policy.js';
-import { type Routes, reachedQueues } from '../../../queues/rules/routes.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { isTemporary } from './record.js';
-import { withType } from './targets.js';
-import type { PlannedQueue } from './vhost-plan.js';
+import type { Queue } from '../../../api/queues.ts';
+import { isDeclarable } from '../../../definitions/own-objects.ts';
+import { typeOfQueue } from '../../../queues/quorum/convert.ts';
+import { deadLetterRoute, limitOf, policyDefinitionOf, type VhostPolicies } from '../../../queues/rules/policy.ts';
+import { type Routes, reachedQueues } from '../../../queues/rules/routes.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { isTemporary } from './record.ts';
+import { withType } from './targets.ts';
+import type { PlannedQueue } from './vhost-plan.ts';
 
 interface Objects extends VhostPolicies {
   readonly queues: readonly Queue[];

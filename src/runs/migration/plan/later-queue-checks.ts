@@ -1,11 +1,11 @@
-import type { RunFinding } from '../../../checks/preflight/verdict.js';
-import { joinQueues } from '../../../checks/queue-list.js';
-import { isDurableClassic, typeOfQueue } from '../../../queues/quorum/convert.js';
-import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.js';
-import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
-import { about, finding } from '../../vhosts/findings.js';
-import { relaxCheck } from './client-checks.js';
-import type { MigrationSurvey, VhostSurvey } from './survey.js';
+import type { RunFinding } from '../../../checks/preflight/verdict.ts';
+import { joinQueues } from '../../../checks/queue-list.ts';
+import { isDurableClassic, typeOfQueue } from '../../../queues/quorum/convert.ts';
+import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
+import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import { about, finding } from '../../vhosts/findings.ts';
+import { relaxCheck } from './client-checks.ts';
+import type { MigrationSurvey, VhostSurvey } from './survey.ts';
 import {
   chosenType,
   convertedQueues,
@@ -13,7 +13,7 @@ import {
   isCopied,
   type Selection,
   type VhostPlan,
-} from './vhost-plan.js';
+} from './vhost-plan.ts';
 
 /** Reports what the default queue type does to the queues that applications declare after the run. */
 export function laterQueueFindings(

@@ -1,22 +1,22 @@
-import { mapSideBySide } from '../../../async/side-by-side.js';
-import { withSettingsFile } from '../../../checks/preflight/advised-settings.js';
-import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.js';
-import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.js';
-import type { Cluster } from '../../../cluster/cluster.js';
-import { type Override, splitQueueTypes } from '../../../cluster/stored-runs/run-options.js';
-import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.js';
-import { commandToType, optionToAdd } from '../../../text/advice.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { amqp10Blockers } from '../../steps/moved-messages.js';
-import { autoDeleteFindings } from '../../vhosts/auto-delete-queues.js';
-import { allowedBy, inVhost } from '../../vhosts/findings.js';
-import { readRings, ringVerdicts } from '../../vhosts/hash-rings.js';
-import { type ChoiceFlags, deadLetterVerdicts, expiringVerdicts, unknownVhosts, withChoices } from './choices.js';
-import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.js';
-import { canMeasure, clusterVerdicts, missingPlugin } from './cluster-checks.js';
-import { laterQueueFindings } from './later-queue-checks.js';
-import { endpointFindings } from './nservicebus.js';
-import { measureRoundTrip, measureSpeed, referenceSpeed, type Speed } from './speed.js';
+import { mapSideBySide } from '../../../async/side-by-side.ts';
+import { withSettingsFile } from '../../../checks/preflight/advised-settings.ts';
+import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.ts';
+import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import { type Override, splitQueueTypes } from '../../../cluster/stored-runs/run-options.ts';
+import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.ts';
+import { commandToType, optionToAdd } from '../../../text/advice.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { amqp10Blockers } from '../../steps/moved-messages.ts';
+import { autoDeleteFindings } from '../../vhosts/auto-delete-queues.ts';
+import { allowedBy, inVhost } from '../../vhosts/findings.ts';
+import { readRings, ringVerdicts } from '../../vhosts/hash-rings.ts';
+import { type ChoiceFlags, deadLetterVerdicts, expiringVerdicts, unknownVhosts, withChoices } from './choices.ts';
+import { loggedPrefetchVerdicts, nextBootVerdicts } from './client-checks.ts';
+import { canMeasure, clusterVerdicts, missingPlugin } from './cluster-checks.ts';
+import { laterQueueFindings } from './later-queue-checks.ts';
+import { endpointFindings } from './nservicebus.ts';
+import { measureRoundTrip, measureSpeed, referenceSpeed, type Speed } from './speed.ts';
 import {
   type MigrationSurvey,
   type PlannedSettings,
@@ -24,10 +24,10 @@ import {
   type VhostSurvey,
   withMachineFacts,
   withPlannedSettings,
-} from './survey.js';
-import { vhostVerdicts } from './vhost-checks.js';
-import { convertedQueues, migrationCommandLine, planVhost, type Selection, type VhostPlan } from './vhost-plan.js';
-import { exchangeShovelWarning } from './window-checks.js';
+} from './survey.ts';
+import { vhostVerdicts } from './vhost-checks.ts';
+import { convertedQueues, migrationCommandLine, planVhost, type Selection, type VhostPlan } from './vhost-plan.ts';
+import { exchangeShovelWarning } from './window-checks.ts';
 
 export interface MigrationPlan {
   readonly survey: MigrationSurvey;

@@ -1,17 +1,17 @@
 // From version 10, NServiceBus's transport reads the delivery limit of its queue at each start, and refuses to start
 // unless it can lift that limit, or the limit has the one value that it would set itself.
 
-import { connectionItems } from '../../../api/connections.js';
-import type { ManagementApi } from '../../../api/management-api.js';
-import { asRecord } from '../../../api/shapes.js';
-import { joinNames } from '../../../checks/finding.js';
-import type { RunFinding } from '../../../checks/preflight/verdict.js';
-import { highDeliveryLimit } from '../../../queues/quorum/settings.js';
-import { compareVersions } from '../../../versions/capabilities.js';
-import { nServiceBus } from '../../../versions/nservicebus.js';
-import { about } from '../../vhosts/findings.js';
-import type { VhostSurvey } from './survey.js';
-import { convertedQueues, type PlannedQueue, type VhostPlan } from './vhost-plan.js';
+import { connectionItems } from '../../../api/connections.ts';
+import type { ManagementApi } from '../../../api/management-api.ts';
+import { asRecord } from '../../../api/shapes.ts';
+import { joinNames } from '../../../checks/finding.ts';
+import type { RunFinding } from '../../../checks/preflight/verdict.ts';
+import { highDeliveryLimit } from '../../../queues/quorum/settings.ts';
+import { compareVersions } from '../../../versions/capabilities.ts';
+import { nServiceBus } from '../../../versions/nservicebus.ts';
+import { about } from '../../vhosts/findings.ts';
+import type { VhostSurvey } from './survey.ts';
+import { convertedQueues, type PlannedQueue, type VhostPlan } from './vhost-plan.ts';
 
 /** A connection of an endpoint, with the version of its transport. */
 export interface Endpoint {

@@ -1,22 +1,22 @@
 // Hosted brokers often refuse changes to operator policies, so a migration does without them where it can.
 
-import type { Policy } from '../../../api/policies.js';
-import type { Queue } from '../../../api/queues.js';
-import { notChecked, type RunFinding } from '../../../checks/preflight/verdict.js';
+import type { Policy } from '../../../api/policies.ts';
+import type { Queue } from '../../../api/queues.ts';
+import { notChecked, type RunFinding } from '../../../checks/preflight/verdict.ts';
 import {
   candidatesFor,
   hasClearWinner,
   noLimit,
   type PolicyUser,
   withDefaults,
-} from '../../../queues/quorum/policies.js';
-import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
-import { policyDefinitionOf } from '../../../queues/rules/policy.js';
-import { about, advisingSelection } from '../../vhosts/findings.js';
-import { isTemporary, temporaryName } from './record.js';
-import type { MigrationSurvey, VhostSurvey } from './survey.js';
-import { typesOf } from './targets.js';
-import { convertedQueues, type PlannedQueue, type VhostPlan } from './vhost-plan.js';
+} from '../../../queues/quorum/policies.ts';
+import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.ts';
+import { policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import { about, advisingSelection } from '../../vhosts/findings.ts';
+import { isTemporary, temporaryName } from './record.ts';
+import type { MigrationSurvey, VhostSurvey } from './survey.ts';
+import { typesOf } from './targets.ts';
+import { convertedQueues, type PlannedQueue, type VhostPlan } from './vhost-plan.ts';
 
 /** Blocks a run that would have to write a read-only operator policy. */
 export function operatorPolicyFindings(

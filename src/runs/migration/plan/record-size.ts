@@ -1,19 +1,19 @@
-import { printJson } from '../../../api/json.js';
-import type { Queue } from '../../../api/queues.js';
-import type { RunFinding } from '../../../checks/preflight/verdict.js';
+import { printJson } from '../../../api/json.ts';
+import type { Queue } from '../../../api/queues.ts';
+import type { RunFinding } from '../../../checks/preflight/verdict.ts';
 import {
   packedBytes,
   parameterLimitBytes,
   parameterLimitText,
   someCount,
-} from '../../../cluster/stored-runs/packed-records.js';
-import { counted } from '../../../format/prose.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { advisingSelection, finding } from '../../vhosts/findings.js';
-import { sizeText } from '../../vhosts/node-room.js';
-import type { Migration } from './record.js';
-import type { MigrationSurvey, VhostSurvey } from './survey.js';
-import { bindingsOf, convertedQueues, type VhostPlan } from './vhost-plan.js';
+} from '../../../cluster/stored-runs/packed-records.ts';
+import { counted } from '../../../format/prose.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { advisingSelection, finding } from '../../vhosts/findings.ts';
+import { sizeText } from '../../vhosts/node-room.ts';
+import type { Migration } from './record.ts';
+import type { MigrationSurvey, VhostSurvey } from './survey.ts';
+import { bindingsOf, convertedQueues, type VhostPlan } from './vhost-plan.ts';
 
 /** The default of management.http.max_body_size. */
 const defaultBodyBytes = 10_000_000;

@@ -1,19 +1,19 @@
 import { createHash } from 'node:crypto';
-import { parseJson, printJson } from '../../../api/json.js';
-import type { ManagementApi } from '../../../api/management-api.js';
-import { listGlobalParameters } from '../../../api/parameters.js';
-import type { Binding } from '../../../api/topology.js';
-import type { Cluster } from '../../../cluster/cluster.js';
-import { migrationParameterPrefix } from '../../../cluster/stored-runs/lock-record.js';
-import { storedMigration, temporaryPrefix } from '../../../cluster/stored-runs/migration-objects.js';
-import { packedVersion, putRecord } from '../../../cluster/stored-runs/packed-records.js';
-import type { ClusterState } from '../../../cluster/stored-runs/state-name.js';
-import { checkStored } from '../../../cluster/stored-runs/stored-version.js';
-import type { PolicyCopy } from '../../../queues/quorum/policies.js';
-import type { ExpectedCount } from '../../vhosts/compare-counts.js';
-import type { Ring } from '../../vhosts/hash-rings.js';
-import type { AccessRecord } from '../../vhosts/vhost-run.js';
-import type { PlannedQueue } from './vhost-plan.js';
+import { parseJson, printJson } from '../../../api/json.ts';
+import type { ManagementApi } from '../../../api/management-api.ts';
+import { listGlobalParameters } from '../../../api/parameters.ts';
+import type { Binding } from '../../../api/topology.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import { migrationParameterPrefix } from '../../../cluster/stored-runs/lock-record.ts';
+import { storedMigration, temporaryPrefix } from '../../../cluster/stored-runs/migration-objects.ts';
+import { packedVersion, putRecord } from '../../../cluster/stored-runs/packed-records.ts';
+import type { ClusterState } from '../../../cluster/stored-runs/state-name.ts';
+import { checkStored } from '../../../cluster/stored-runs/stored-version.ts';
+import type { PolicyCopy } from '../../../queues/quorum/policies.ts';
+import type { ExpectedCount } from '../../vhosts/compare-counts.ts';
+import type { Ring } from '../../vhosts/hash-rings.ts';
+import type { AccessRecord } from '../../vhosts/vhost-run.ts';
+import type { PlannedQueue } from './vhost-plan.ts';
 
 /**
  * The work and the progress of one virtual host's migration. It is stored in the cluster before each change that it

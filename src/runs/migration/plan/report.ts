@@ -1,33 +1,33 @@
-import { printJson } from '../../../api/json.js';
-import { joinNames } from '../../../checks/finding.js';
-import { toStored } from '../../../checks/preflight/verdict.js';
-import type { Cluster } from '../../../cluster/cluster.js';
-import { splitQueueTypes } from '../../../cluster/stored-runs/run-options.js';
-import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../definitions/mirroring-policies.js';
-import { counted, folded } from '../../../format/prose.js';
-import type { Result } from '../../../format/result.js';
-import { duration } from '../../../format/time-text.js';
-import { visibleJson, visibleLines } from '../../../format/visible.js';
-import { noLimit, type PolicyCopy } from '../../../queues/quorum/policies.js';
-import { type ClientAdvice, canRelaxUntyped } from '../../../queues/quorum/redeclaration.js';
-import type { Change } from '../../../queues/quorum/settings.js';
-import { entranceOf } from '../../../queues/rules/entrance.js';
-import { hideInReport, hideSecrets } from '../../../text/hide-secrets.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { verdictsText } from '../../progress/plan-text.js';
-import { amqp10Lines } from '../../steps/moved-messages.js';
-import { sizeText } from '../../vhosts/node-room.js';
-import { type MigrationPlan, planMigration } from './migration-plan.js';
-import { firstLines, foldWarnings, largestFirst, mostListed } from './shorten.js';
-import { type Backlog, type Speed, totalOf } from './speed.js';
-import { changeSubject } from './vhost-checks.js';
+import { printJson } from '../../../api/json.ts';
+import { joinNames } from '../../../checks/finding.ts';
+import { toStored } from '../../../checks/preflight/verdict.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import { splitQueueTypes } from '../../../cluster/stored-runs/run-options.ts';
+import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../definitions/mirroring-policies.ts';
+import { counted, folded } from '../../../format/prose.ts';
+import type { Result } from '../../../format/result.ts';
+import { duration } from '../../../format/time-text.ts';
+import { visibleJson, visibleLines } from '../../../format/visible.ts';
+import { noLimit, type PolicyCopy } from '../../../queues/quorum/policies.ts';
+import { type ClientAdvice, canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
+import type { Change } from '../../../queues/quorum/settings.ts';
+import { entranceOf } from '../../../queues/rules/entrance.ts';
+import { hideInReport, hideSecrets } from '../../../text/hide-secrets.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { verdictsText } from '../../progress/plan-text.ts';
+import { amqp10Lines } from '../../steps/moved-messages.ts';
+import { sizeText } from '../../vhosts/node-room.ts';
+import { type MigrationPlan, planMigration } from './migration-plan.ts';
+import { firstLines, foldWarnings, largestFirst, mostListed } from './shorten.ts';
+import { type Backlog, type Speed, totalOf } from './speed.ts';
+import { changeSubject } from './vhost-checks.ts';
 import {
   convertedQueues,
   migrationCommandLine,
   type PlannedQueue,
   type Selection,
   type VhostPlan,
-} from './vhost-plan.js';
+} from './vhost-plan.ts';
 
 interface PlanInput {
   readonly flags: Selection & { readonly measure: boolean };

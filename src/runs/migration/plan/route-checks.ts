@@ -1,7 +1,7 @@
-import type { Queue } from '../../../api/queues.js';
-import type { RunFinding } from '../../../checks/preflight/verdict.js';
-import { typeOfQueue } from '../../../queues/quorum/convert.js';
-import { deadLetterRoute, policyDefinitionOf } from '../../../queues/rules/policy.js';
+import type { Queue } from '../../../api/queues.ts';
+import type { RunFinding } from '../../../checks/preflight/verdict.ts';
+import { typeOfQueue } from '../../../queues/quorum/convert.ts';
+import { deadLetterRoute, policyDefinitionOf } from '../../../queues/rules/policy.ts';
 import {
   bindingText,
   federatedExchanges,
@@ -9,10 +9,10 @@ import {
   voidAdvice,
   voidBindings,
   voidProblem,
-} from '../../../queues/rules/routes.js';
-import { about, advisingSelection, finding } from '../../vhosts/findings.js';
-import type { VhostSurvey } from './survey.js';
-import { convertedQueues, isCopied, type VhostPlan } from './vhost-plan.js';
+} from '../../../queues/rules/routes.ts';
+import { about, advisingSelection, finding } from '../../vhosts/findings.ts';
+import type { VhostSurvey } from './survey.ts';
+import { convertedQueues, isCopied, type VhostPlan } from './vhost-plan.ts';
 
 /** Finds the messages that would take another route, or none, during or after a migration. */
 export function routeFindings(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly RunFinding[] {

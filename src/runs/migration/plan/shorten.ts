@@ -1,10 +1,10 @@
 // The text of a large plan has totals and the largest few. Its JSON has everything.
 
-import { joinNames } from '../../../checks/finding.js';
-import { type Verdict, withAdvice } from '../../../checks/preflight/verdict.js';
-import { counted } from '../../../format/prose.js';
-import { andMore } from '../../../text/first-few.js';
-import type { Backlog } from './speed.js';
+import { joinNames } from '../../../checks/finding.ts';
+import { type Verdict, withAdvice } from '../../../checks/preflight/verdict.ts';
+import { counted } from '../../../format/prose.ts';
+import { andMore } from '../../../text/first-few.ts';
+import type { Backlog } from './speed.ts';
 
 /** The most items that a list in the text has. */
 export const mostListed = 20;

@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto';
-import { bulkRequests, type ManagementApi, path } from '../../../api/management-api.js';
-import { publish } from '../../../api/messages.js';
-import { putParameter } from '../../../api/parameters.js';
-import { deleteQueue } from '../../../api/queues.js';
-import { isFound } from '../../../api/refusals.js';
-import { bind, declareExchange, declareQueue } from '../../../api/topology.js';
-import { whoAmI } from '../../../api/users.js';
-import { deleteVhost, putVhost } from '../../../api/vhosts.js';
-import { type Clock, systemClock as clock } from '../../../async/clock.js';
-import { requestsAtOnce } from '../../../async/side-by-side.js';
-import { CheckFailed } from '../../../errors.js';
-import { commandToType } from '../../../text/advice.js';
-import { waitUntil } from '../../engine/wait-until.js';
+import { bulkRequests, type ManagementApi, path } from '../../../api/management-api.ts';
+import { publish } from '../../../api/messages.ts';
+import { putParameter } from '../../../api/parameters.ts';
+import { deleteQueue } from '../../../api/queues.ts';
+import { isFound } from '../../../api/refusals.ts';
+import { bind, declareExchange, declareQueue } from '../../../api/topology.ts';
+import { whoAmI } from '../../../api/users.ts';
+import { deleteVhost, putVhost } from '../../../api/vhosts.ts';
+import { type Clock, systemClock as clock } from '../../../async/clock.ts';
+import { requestsAtOnce } from '../../../async/side-by-side.ts';
+import { CheckFailed } from '../../../errors.ts';
+import { commandToType } from '../../../text/advice.ts';
+import { waitUntil } from '../../engine/wait-until.ts';
 
 /** The cost of one move by a shovel into a quorum queue. The parts add up. */
 export interface Speed {

@@ -5,38 +5,38 @@ import {
   channelItems,
   consumerItems,
   listClientConnections,
-} from '../../../api/connections.js';
-import { listFeatureFlags } from '../../../api/feature-flags.js';
-import { allGiven } from '../../../api/given.js';
-import { type LimitValues, listVhostLimits } from '../../../api/limits.js';
-import type { ManagementApi } from '../../../api/management-api.js';
-import { type ClusterNode, listNodes } from '../../../api/nodes.js';
-import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../../api/overview.js';
-import { listParameters } from '../../../api/parameters.js';
-import { listVhostPermissions, type Permission } from '../../../api/permissions.js';
-import { listPolicies } from '../../../api/policies.js';
-import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.js';
-import { whoAmI } from '../../../api/users.js';
-import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts, type Vhost } from '../../../api/vhosts.js';
-import { systemClock } from '../../../async/clock.js';
-import { collectItems } from '../../../async/items.js';
-import { askEach } from '../../../checks/facts/node-queries.js';
-import { loggedFeatures } from '../../../checks/features/features.js';
-import { environmentOf } from '../../../checks/nodes/listeners.js';
-import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.js';
-import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.js';
-import type { Cluster } from '../../../cluster/cluster.js';
-import type { VhostObjects } from '../../../queues/quorum/convert.js';
-import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.js';
-import { type Routes, readRoutes } from '../../../queues/rules/routes.js';
-import { countColumns, findWithheld, type Withheld } from '../../../queues/withheld-messages.js';
-import { figuresByTool } from '../../../status/node-figures.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.js';
-import { isDenied } from '../../../versions/version-requirements.js';
-import { dropsWhileKeptOut, entersAs } from '../../vhosts/link-uris.js';
-import { type SampledBacklog, sampleBacklogs } from '../../vhosts/oversized-messages.js';
-import { type Endpoint, listEndpoints } from './nservicebus.js';
+} from '../../../api/connections.ts';
+import { listFeatureFlags } from '../../../api/feature-flags.ts';
+import { allGiven } from '../../../api/given.ts';
+import { type LimitValues, listVhostLimits } from '../../../api/limits.ts';
+import type { ManagementApi } from '../../../api/management-api.ts';
+import { type ClusterNode, listNodes } from '../../../api/nodes.ts';
+import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../../api/overview.ts';
+import { listParameters } from '../../../api/parameters.ts';
+import { listVhostPermissions, type Permission } from '../../../api/permissions.ts';
+import { listPolicies } from '../../../api/policies.ts';
+import { listEveryQueue, listQueues, type Queue } from '../../../api/queues.ts';
+import { whoAmI } from '../../../api/users.ts';
+import { checkVhost, defaultQueueTypeOf, givenVhost, listVhosts, type Vhost } from '../../../api/vhosts.ts';
+import { systemClock } from '../../../async/clock.ts';
+import { collectItems } from '../../../async/items.ts';
+import { askEach } from '../../../checks/facts/node-queries.ts';
+import { loggedFeatures } from '../../../checks/features/features.ts';
+import { environmentOf } from '../../../checks/nodes/listeners.ts';
+import { type BootSurvey, bootSettingsOf, surveyBootDefinitions } from '../../../checks/survey/boot-definitions.ts';
+import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../../checks/survey/next-boot.ts';
+import type { Cluster } from '../../../cluster/cluster.ts';
+import type { VhostObjects } from '../../../queues/quorum/convert.ts';
+import { relaxedCheckSetting } from '../../../queues/quorum/redeclaration.ts';
+import { type Routes, readRoutes } from '../../../queues/rules/routes.ts';
+import { countColumns, findWithheld, type Withheld } from '../../../queues/withheld-messages.ts';
+import { figuresByTool } from '../../../status/node-figures.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { permitOf, type Setting, settingsOf, settingsOfTerms } from '../../../versions/config-settings.ts';
+import { isDenied } from '../../../versions/version-requirements.ts';
+import { dropsWhileKeptOut, entersAs } from '../../vhosts/link-uris.ts';
+import { type SampledBacklog, sampleBacklogs } from '../../vhosts/oversized-messages.ts';
+import { type Endpoint, listEndpoints } from './nservicebus.ts';
 
 /** The facts that a migration is planned from. */
 export interface MigrationSurvey {

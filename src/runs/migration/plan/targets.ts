@@ -1,12 +1,12 @@
 // What a run in place makes of each queue in its record.
 
-import type { Queue } from '../../../api/queues.js';
-import { sameArguments } from '../../../api/topology.js';
-import { typeOfQueue } from '../../../queues/quorum/convert.js';
-import type { Settings } from '../../../queues/quorum/settings.js';
-import { limitOf } from '../../../queues/rules/policy.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import type { PlannedQueue } from './vhost-plan.js';
+import type { Queue } from '../../../api/queues.ts';
+import { sameArguments } from '../../../api/topology.ts';
+import { typeOfQueue } from '../../../queues/quorum/convert.ts';
+import type { Settings } from '../../../queues/quorum/settings.ts';
+import { limitOf } from '../../../queues/rules/policy.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import type { PlannedQueue } from './vhost-plan.ts';
 
 export const isKept = ({ outcome }: PlannedQueue): boolean => outcome === 'stays';
 

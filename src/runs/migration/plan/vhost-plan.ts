@@ -1,30 +1,30 @@
-import type { Queue } from '../../../api/queues.js';
-import type { Binding } from '../../../api/topology.js';
-import { requestsAtOnce } from '../../../async/side-by-side.js';
-import { flagsOf } from '../../../cluster/stored-runs/command-line.js';
-import { queueTypeFor, splitQueueTypes } from '../../../cluster/stored-runs/run-options.js';
-import { isDeclarable } from '../../../definitions/own-objects.js';
-import { quorumCountLagMs } from '../../../queues/message-counts.js';
+import type { Queue } from '../../../api/queues.ts';
+import type { Binding } from '../../../api/topology.ts';
+import { requestsAtOnce } from '../../../async/side-by-side.ts';
+import { flagsOf } from '../../../cluster/stored-runs/command-line.ts';
+import { queueTypeFor, splitQueueTypes } from '../../../cluster/stored-runs/run-options.ts';
+import { isDeclarable } from '../../../definitions/own-objects.ts';
+import { quorumCountLagMs } from '../../../queues/message-counts.ts';
 import {
   convertVhost,
   isKeptClassic,
   lackingFeature,
   type QueueConversion,
   type VhostConversion,
-} from '../../../queues/quorum/convert.js';
+} from '../../../queues/quorum/convert.ts';
 import {
   adviseClients,
   type ClientAdvice,
   type DefaultQueueType,
   defaultQueueTypeToSet,
-} from '../../../queues/quorum/redeclaration.js';
-import { highDeliveryLimit } from '../../../queues/quorum/settings.js';
-import { commandToType } from '../../../text/advice.js';
-import { hasFeature } from '../../../versions/capabilities.js';
-import { keptQueues } from './kept-queues.js';
-import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.js';
-import type { MigrationSurvey, VhostSurvey } from './survey.js';
-import { isLeased, typesOf } from './targets.js';
+} from '../../../queues/quorum/redeclaration.ts';
+import { highDeliveryLimit } from '../../../queues/quorum/settings.ts';
+import { commandToType } from '../../../text/advice.ts';
+import { hasFeature } from '../../../versions/capabilities.ts';
+import { keptQueues } from './kept-queues.ts';
+import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.ts';
+import type { MigrationSurvey, VhostSurvey } from './survey.ts';
+import { isLeased, typesOf } from './targets.ts';
 
 /** The options that `plan` and `run` share (`selectionFlags`). A queue must match all that are given. */
 export interface Selection {

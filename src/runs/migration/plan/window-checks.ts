@@ -1,16 +1,16 @@
-import { printJson } from '../../../api/json.js';
-import type { Queue } from '../../../api/queues.js';
-import { joinNames } from '../../../checks/finding.js';
-import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.js';
-import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.js';
-import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.js';
-import { commandToType } from '../../../text/advice.js';
-import { about, advisingSelection, finding } from '../../vhosts/findings.js';
-import { isDueSoon, withheldBlockers, withheldList } from '../../vhosts/withheld-findings.js';
-import { fallsIntoGap } from './kept-queues.js';
-import { isTemporary } from './record.js';
-import type { VhostSurvey } from './survey.js';
-import { convertedQueues, type VhostPlan } from './vhost-plan.js';
+import { printJson } from '../../../api/json.ts';
+import type { Queue } from '../../../api/queues.ts';
+import { joinNames } from '../../../checks/finding.ts';
+import type { RunFinding, Verdict } from '../../../checks/preflight/verdict.ts';
+import { deliveryLimitOf } from '../../../queues/rules/delivery-limit.ts';
+import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import { commandToType } from '../../../text/advice.ts';
+import { about, advisingSelection, finding } from '../../vhosts/findings.ts';
+import { isDueSoon, withheldBlockers, withheldList } from '../../vhosts/withheld-findings.ts';
+import { fallsIntoGap } from './kept-queues.ts';
+import { isTemporary } from './record.ts';
+import type { VhostSurvey } from './survey.ts';
+import { convertedQueues, type VhostPlan } from './vhost-plan.ts';
 
 /** Finds the obstacles to replacing queues in place. */
 export function windowBlockers(vhost: VhostSurvey, plan: VhostPlan, version: string): readonly RunFinding[] {
