@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import '../src/cli/default-home.ts';
 import { start } from '../src/cli/main.ts';
 import { sourceConfig } from '../test/helpers/sources.ts';

@@ -22,7 +22,7 @@ export const run = async () => start(await builtConfig());
 `;
 }
 
-/** Runs manifest.ts. A temporary bundle loads all commands faster than tsx does. */
+/** Runs manifest.ts. A temporary bundle loads all commands faster than Node loads their sources. */
 async function describeSources(root, info) {
   const directory = mkdtempSync(join(tmpdir(), 'rabbitctl-manifest-'));
   try {

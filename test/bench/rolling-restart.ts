@@ -1,4 +1,4 @@
-// npx tsx test/bench/rolling-restart.ts: one rolling restart of three nodes against the bare steps. Build first.
+// node test/bench/rolling-restart.ts: one rolling restart of three nodes against the bare steps. Build first.
 // `--baseline FILE` adds bin/run.js of an earlier build, `--rounds N` takes medians, and `--prefix P` uses that lab if it is up.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -10,7 +10,7 @@ if (brokerSource() === undefined) {
 await prepare();
 // Ctrl-C reaches the demo too. Wait until it has stopped its brokers.
 process.on('SIGINT', () => {});
-await command(process.execPath, ['--import', 'tsx', 'test/demo/demo.ts', ...process.argv.slice(2)], {
+await command(process.execPath, ['test/demo/demo.ts', ...process.argv.slice(2)], {
   cwd: root,
   stdio: 'inherit',
 }).catch(() => {

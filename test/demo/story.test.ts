@@ -12,7 +12,7 @@ const lack = brokerSource() ? undefined : 'has no micromamba, rabbitmq-server or
 test.runIf(isWanted && !lack)(
   titled('the demo clusters three brokers, and rolls through them without losing a message', lack),
   async () => {
-    const { code, stdout, stderr } = await tryRun([process.execPath, '--import', 'tsx', 'test/demo/demo.ts'], {
+    const { code, stdout, stderr } = await tryRun([process.execPath, 'test/demo/demo.ts'], {
       deadline: 1800,
     });
     expect(code, stdout + stderr).toBe(0);

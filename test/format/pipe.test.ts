@@ -171,7 +171,7 @@ test('prints the banner and rows from a separate process through a shell pipe', 
        process.exitCode = await print({ kind: 'rows', columns: ['n'], rows: rows(), streamed: true }, how, process);
       `,
     );
-    const line = `'${process.execPath}' --import tsx '${script}' | head -n 3; echo "exit \${PIPESTATUS[0]}"`;
+    const line = `'${process.execPath}' '${script}' | head -n 3; echo "exit \${PIPESTATUS[0]}"`;
     const shell = spawn('bash', ['-c', line], { stdio: ['ignore', 'pipe', 'pipe'] });
     const [out, err] = await Promise.all([shell.stdout.toArray(), shell.stderr.toArray()]);
     expect(Buffer.concat(err).toString()).toBe('');

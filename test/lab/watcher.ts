@@ -1,15 +1,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createRequire } from 'node:module';
 import type { Readable } from 'node:stream';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
 
 /**
  * Cleans up a lab or local brokers when this process ends, even if it is killed. A second process, `main.ts watch …`,
  * holds the other end of a pipe and cleans up when the pipe closes. The returned function closes the pipe early.
  */
 export function endWithThisProcess(...what: readonly string[]): () => void {
-  const [program, ...main] = tsxCommand('main.ts');
+  const [program, ...main] = labProgram('main.ts');
   const watcher = spawn(program, [...main, 'watch', ...what], {
     stdio: ['pipe', 'ignore', 'ignore'],
     // Ctrl-C goes to the terminal's whole process group and must not end the watcher.
@@ -22,10 +21,8 @@ export function endWithThisProcess(...what: readonly string[]): () => void {
 }
 
 /** The command line that runs one of the programs in this folder. */
-export function tsxCommand(file: string): [string, ...string[]] {
-  // Vitest's module runner has no import.meta.resolve.
-  const tsx = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
-  return [process.execPath, '--import', tsx, fileURLToPath(new URL(file, import.meta.url))];
+export function labProgram(file: string): [string, ...string[]] {
+  return [process.execPath, fileURLToPath(new URL(file, import.meta.url))];
 }
 
 /** Runs in the watcher: waits until the parent process has ended or closed the pipe. */

@@ -14,8 +14,7 @@ if (brokerSource() === undefined) process.stderr.write(whatToInstall());
 // `test/runner/sweeps.ts` builds and asks once for all its files.
 if (!process.env.RABBITCTL_IS_BUILT) {
   await prepare();
-  const { tsImport } = await import('tsx/esm/api');
-  const { askForTestHosts } = await tsImport('./ask-for-hosts.ts', import.meta.url);
+  const { askForTestHosts } = await import('./ask-for-hosts.ts');
   await askForTestHosts().catch((error) => {
     process.stderr.write(`${error.message}\n`);
     process.exit(69);

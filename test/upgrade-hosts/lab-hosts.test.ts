@@ -10,7 +10,7 @@ import { labUnavailable } from '../lab/debian-packages.ts';
 import { type Lab, upLab } from '../lab/lab.ts';
 import { rabbitVersionAt } from '../lab/management.ts';
 import { until } from '../lab/until.ts';
-import { tsxCommand } from '../lab/watcher.ts';
+import { labProgram } from '../lab/watcher.ts';
 
 const reason = labUnavailable();
 const prefix = 'labtest';
@@ -97,7 +97,7 @@ describe.skipIf(reason)(`hosts${reason ? `: skipped, this machine ${reason}` : '
   });
 
   test('leave nothing behind when the process that started them is killed', async () => {
-    const [program, ...argv] = tsxCommand('up-and-wait.ts');
+    const [program, ...argv] = labProgram('up-and-wait.ts');
     const child = spawn(program, [...argv, prefix], { stdio: ['ignore', 'pipe', 'inherit'] });
     await once(child.stdout, 'data');
     expect(traces(prefix)).not.toEqual([]);
