@@ -4,13 +4,20 @@ import { unknownCell } from '../../format/result.ts';
 import { tableCell } from '../../format/table-cell.ts';
 import { type Data, type DataObject, entriesOf, fieldsOf, isList, snakeCase, textOf, toData } from './terms.ts';
 
-/** The type of a value. One declaration gives both the JSON Schema and the conversion, so that they cannot disagree. */
-export interface Shape {
+/** The type of a value. One declaration gives the JSON Schema, the conversion and the TypeScript type. */
+export interface Shape<T = unknown> {
+  /** Exists only for `Infer`. */
+  readonly type?: T;
   /** Describes the value if it is known. Objects add `null` for their members. */
   readonly schema: DataObject;
   /** Returns null for an unknown value, and undefined for a term of another type. */
   read(term: Term, reading: Reading, path: string): Data | undefined;
 }
+
+/** The value that rabbitctl's own code gives to a shape. A member that is missing is printed as null. */
+export type Infer<S> = S extends Shape<infer T> ? T : never;
+
+export type Members<F> = { readonly [Key in keyof F]?: Infer<F[Key]> | null | undefined };
 
 export interface Reading {
   /** The columns that the user selected. */
@@ -37,36 +44,37 @@ const noValue = ['', 'undefined', 'unknown', 'unlimited', 'infinity', 'none', 'N
 const isUnknown = (term: Term): boolean =>
   term === null || term === unknownCell || (term instanceof Atom && ['', 'undefined', 'nil'].includes(term.name));
 
-const typed = (type: string, read: Shape['read'], more: DataObject = {}): Shape => ({
+const typed = <T>(type: string, read: Shape['read'], more: DataObject = {}): Shape<T> => ({
   schema: { type, ...more },
   read: (term, reading, path) => (isUnknown(term) ? null : read(term, reading, path)),
 });
 
 /** Rearranges a term before `shape` reads it. */
-export const prepared = (shape: Shape, prepare: (term: Term) => Term): Shape => ({
+export const prepared = <T>(shape: Shape<T>, prepare: (term: Term) => Term): Shape<T> => ({
   schema: shape.schema,
   read: (term, reading, path) => shape.read(prepare(term), reading, path),
 });
 
 /** For a value that RabbitMQ omits if it does not apply. */
-export const orElse = (shape: Shape, value: Term): Shape => prepared(shape, (term) => (isUnknown(term) ? value : term));
+export const orElse = <T>(shape: Shape<T>, value: Term): Shape<T> =>
+  prepared(shape, (term) => (isUnknown(term) ? value : term));
 
-export const text = typed('string', textOf);
+export const text = typed<string>('string', textOf);
 /** Text that is empty if there is no value. */
 export const optionalText = prepared(text, (term) => (textOf(term) === '' ? null : term));
 /** A name that users choose and RabbitMQ stores as an atom. It may be the word `undefined`. */
 export const atomName = prepared(text, (term) => (term instanceof Atom ? term.name : term));
 /** Any term as text, such as the reason for a failure. */
-export const printed = typed('string', (term) => (textOf(term) ?? tableCell(term)) || null);
-export const pid = typed('string', (term, { namePid }, path) => {
+export const printed = typed<string>('string', (term) => (textOf(term) ?? tableCell(term)) || null);
+export const pid = typed<string>('string', (term, { namePid }, path) => {
   const found = textOf(term);
   if (found === undefined || !found.startsWith('<')) return undefined;
   return found.includes('@') ? found : namePid?.(found, path);
 });
 
-export const boolean = typed('boolean', (term) => (typeof term === 'boolean' ? term : undefined));
-export const number = typed('number', numberOf);
-export const integer = typed('integer', (term) => {
+export const boolean = typed<boolean>('boolean', (term) => (typeof term === 'boolean' ? term : undefined));
+export const number = typed<number>('number', numberOf);
+export const integer = typed<number>('integer', (term) => {
   const value = numberOf(term);
   return typeof value === 'bigint' || Number.isInteger(value) ? value : undefined;
 });
@@ -78,7 +86,7 @@ function numberOf(term: Term): number | bigint | undefined {
 }
 
 /** A host name or an IP address, without brackets. An IPv4 address on an IPv6 socket is plain IPv4. */
-export const address = typed('string', (term) => {
+export const address = typed<string>('string', (term) => {
   // The address of a Unix socket is `{local, Path}`.
   const found = term instanceof Tuple ? tableCell(term).replace(/^\{local, (.*)\}$/, '$1') : textOf(term);
   return found === 'unknown'
@@ -100,7 +108,7 @@ export const unpacked = (shape: Shape): Shape =>
 export const nullable = ({ schema }: Pick<Shape, 'schema'>): DataObject =>
   typeof schema.type === 'string' ? { ...schema, type: [schema.type, 'null'] } : schema;
 
-export const listOf = (item: Shape): Shape =>
+export const listOf = <T>(item: Shape<T>): Shape<readonly T[]> =>
   typed(
     'array',
     (term, reading, path) => (isList(term) ? term.map((one) => convert(item, one, reading, `${path}[]`)) : undefined),
@@ -108,7 +116,7 @@ export const listOf = (item: Shape): Shape =>
   );
 
 /** An object whose keys are data, such as node names or queue arguments. They keep their spelling. */
-export const mapOf = (value: Shape): Shape =>
+export const mapOf = <T>(value: Shape<T>): Shape<Readonly<Record<string, T | null | undefined>>> =>
   typed(
     'object',
     (term, reading, path) => {
@@ -122,8 +130,8 @@ export const texts = listOf(text);
 export const table = mapOf(anyValue);
 
 /** An object that always has the keys of `fields`. A key of `optional` appears if the user selected it or the answer has it. */
-export function object(fields: Fields, optional: Fields = {}): Shape {
-  const shapes = new Map(Object.entries({ ...optional, ...fields }));
+export function object<F extends Fields, O extends Fields = F>(fields: F, optional?: O): Shape<Members<F & O>> {
+  const shapes = new Map<string, Shape>(Object.entries({ ...optional, ...fields }));
   const required = Object.keys(fields);
   const read: Shape['read'] = (term, reading, path) => {
     const entries = entriesOf(term);
@@ -142,23 +150,27 @@ export function object(fields: Fields, optional: Fields = {}): Shape {
   return typed('object', read, { properties, required, additionalProperties: false });
 }
 
-export const objects = (fields: Fields): Shape => listOf(object(fields));
+export const objects = <F extends Fields>(fields: F) => listOf(object(fields));
 
 /** Gives the same value to several keys, which are separated by white space. */
-export const each = <T>(value: T, keys: string): Record<string, T> =>
+export const each = <T, Keys extends string>(value: T, keys: Keys) =>
   Object.fromEntries(
     keys
       .trim()
       .split(/\s+/)
       .map((key) => [key, value]),
-  );
+  ) as Record<Words<Keys>, T>;
+
+type Words<Text, Found = never> = Text extends `${infer Word} ${infer Rest}`
+  ? Words<Rest, Found | (Word extends `${infer Last}\n` ? Last : Word)>
+  : Exclude<Found | Text, ''>;
 
 /** How a command answers with --output. */
-export interface Answer {
+export interface Answer<T = unknown> {
   /** One object, a list, a list without a fixed end, or the events of an operation that end in one report. */
   readonly kind: 'object' | 'rows' | 'stream' | 'run';
   /** The shape of the object, of one row or of one event. */
-  readonly shape: Shape;
+  readonly shape: Shape<T>;
   /** The format to ask a node tool for. Erlang terms keep the most types, but some commands have data only in JSON. */
   readonly source: 'erlang' | 'json' | 'text';
   /** Rearranges the command's value or the tool's output before the shape reads it. */
@@ -185,7 +197,7 @@ export type Answers = Readonly<Record<string, Answer | Variants>>;
 
 const answer =
   (kind: Answer['kind']) =>
-  (source: Answer['source'], fields: Fields, prepare?: Answer['prepare']): Answer => ({
+  <F extends Fields>(source: Answer['source'], fields: F, prepare?: Answer['prepare']): Answer<Members<F>> => ({
     kind,
     source,
     prepare,
