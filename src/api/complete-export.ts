@@ -1,3 +1,4 @@
+import { objectKey } from '../text/object-key.ts';
 import { parseJson, printJson } from './json.ts';
 import { type ManagementApi, type Path, path, type RequestOptions } from './management-api.ts';
 import type { Queue } from './queues.ts';
@@ -23,11 +24,11 @@ export async function completeExport(api: ManagementApi, exported: Buffer, optio
   const [down] = unlisted;
   if (down !== undefined) throw new QueueUnlisted(down);
   const queues = listed.flatMap(({ exclusive, ...queue }) => (exclusive === true ? [] : [queue]));
-  const names = new Set(queues.map(({ vhost, name }) => `${vhost}\0${name}`));
+  const names = new Set(queues.map(objectKey));
   const all = await list<Binding>(path`bindings`, 'source,vhost,destination,destination_type,routing_key,arguments');
   const bindings = all.filter(
     ({ source, vhost, destination, destination_type: type }) =>
-      source !== '' && (type === 'exchange' || names.has(`${vhost}\0${destination}`)),
+      source !== '' && (type === 'exchange' || names.has(objectKey({ vhost, name: destination }))),
   );
   return Buffer.from(printJson({ ...definitions, queues, bindings }));
 }

@@ -1,5 +1,6 @@
 import { collectItems, type Items, mapBatches } from '../async/items.ts';
 import { NotOverHttp } from '../errors.ts';
+import { objectKey } from '../text/object-key.ts';
 import { type ManagementApi, path } from './management-api.ts';
 import { isFound } from './refusals.ts';
 import { columnList, expectList, streamItems } from './shapes.ts';
@@ -162,7 +163,7 @@ export async function countConsumers(api: ManagementApi): Promise<Readonly<Recor
   const counts: Record<string, number> = {};
   for await (const consumers of consumerItems(api, undefined, ['queue'])) {
     for (const { queue } of consumers) {
-      const identity = `${queue?.vhost}\0${queue?.name}`;
+      const identity = objectKey(queue ?? {});
       counts[identity] = (counts[identity] ?? 0) + 1;
     }
   }

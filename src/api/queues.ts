@@ -1,5 +1,6 @@
 import { collectItems, type Items } from '../async/items.ts';
 import { DataError, TimedOut } from '../errors.ts';
+import { objectKey } from '../text/object-key.ts';
 import { type ManagementApi, path, type RequestOptions } from './management-api.ts';
 import { checkDeletableName } from './refusals.ts';
 import { columnList, expectList, expectObject, streamItems } from './shapes.ts';
@@ -53,8 +54,8 @@ export async function listQueues(
     columns.includes(column),
   );
   const stored = await listQueueRecords(api, vhost, placement);
-  const storedByKey = new Map(stored.map((queue) => [keyOf(queue), queue]));
-  return queues.map((queue) => withCurrentPlacement(queue, storedByKey.get(keyOf(queue))));
+  const storedByKey = new Map(stored.map((queue) => [objectKey(queue), queue]));
+  return queues.map((queue) => withCurrentPlacement(queue, storedByKey.get(objectKey(queue))));
 }
 
 /**
@@ -87,8 +88,6 @@ export function withCurrentPlacement(queue: Queue, stored: Queue | undefined): Q
 
 const mirrorColumns = ['slave_nodes', 'synchronised_slave_nodes'];
 
-const keyOf = ({ vhost, name }: Queue): string => JSON.stringify([vhost, name]);
-
 const queuesPath = (vhost: string | undefined) => (vhost === undefined ? path`queues` : path`queues/${vhost}`);
 
 /**
@@ -110,7 +109,7 @@ export async function listEveryQueue(
   }
   const defined = columns.filter((column) => definitionColumns.has(column));
   const lists = await Promise.all([listQueues(api, vhost, ['name', ...defined]), listQueues(api, vhost, columns)]);
-  return [...new Map(lists.flat().map((queue) => [keyOf(queue), queue])).values()];
+  return [...new Map(lists.flat().map((queue) => [objectKey(queue), queue])).values()];
 }
 
 /** Like `queueItems`, for a server that `hasQueueTotals`. An omitted queue has only its name and the state `down`. */

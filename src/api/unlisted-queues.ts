@@ -1,5 +1,6 @@
 import { collectItems, mapBatches } from '../async/items.ts';
 import { Unavailable } from '../errors.ts';
+import { objectKey } from '../text/object-key.ts';
 import type { ManagementApi } from './management-api.ts';
 import { getOverview } from './overview.ts';
 import { bindingItems } from './topology.ts';
@@ -34,11 +35,11 @@ export async function findUnlisted<Listed extends Named>(
   vhost: string | undefined,
   list: () => Promise<readonly Listed[]>,
 ): Promise<{ readonly listed: readonly Listed[]; readonly unlisted: readonly Required<Named>[] }> {
-  const missing = new Set((await existingQueues(api, vhost)).map(keyOf));
+  const missing = new Set((await existingQueues(api, vhost)).map(objectKey));
   const listed = await list();
-  for (const queue of listed) missing.delete(keyOf(queue));
+  for (const queue of listed) missing.delete(objectKey(queue));
   const after = missing.size === 0 ? [] : await existingQueues(api, vhost);
-  return { listed, unlisted: after.filter((queue) => missing.has(keyOf(queue))) };
+  return { listed, unlisted: after.filter((queue) => missing.has(objectKey(queue))) };
 }
 
 /** Every queue has a binding from the default exchange. */
@@ -48,5 +49,3 @@ export const existingQueues = (api: ManagementApi, vhost: string | undefined) =>
       bindings.flatMap(({ source, vhost = '', destination: name = '' }) => (source === '' ? [{ vhost, name }] : [])),
     ),
   );
-
-const keyOf = ({ vhost, name }: Named): string => `${vhost}\0${name}`;

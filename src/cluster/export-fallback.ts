@@ -8,6 +8,7 @@ import { asRecord } from '../api/shapes.ts';
 import { QueueUnlisted } from '../api/unlisted-queues.ts';
 import { CheckFailed, CliError, NotFound, Unavailable } from '../errors.ts';
 import { commandToType } from '../text/advice.ts';
+import { objectKey } from '../text/object-key.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import type { Node } from './cluster.ts';
 import { isServerError } from './fallback.ts';
@@ -99,10 +100,9 @@ async function* withInternalExchanges(
   for await (const batch of api.items(path`exchanges`, { ...options, query }))
     internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
   if (internal.length === 0) return yield* chunks;
-  const identity = ({ vhost, name }: Fields) => `${vhost}\0${name}`;
   yield* rewriteList(chunks, 'exchanges', (exported) => {
-    const present = new Set(exported.map(identity));
-    return [...exported, ...internal.filter((exchange) => !present.has(identity(exchange)))];
+    const present = new Set(exported.map(objectKey));
+    return [...exported, ...internal.filter((exchange) => !present.has(objectKey(exchange)))];
   });
 }
 

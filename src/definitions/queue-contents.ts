@@ -10,6 +10,7 @@ import { askQueues, type ToolNode } from '../queues/ask-queues.ts';
 import { quorumCountLagMs } from '../queues/message-counts.ts';
 import { isServing } from '../queues/shards.ts';
 import { countColumns, withheldIn } from '../queues/withheld-messages.ts';
+import { objectKey } from '../text/object-key.ts';
 import type { Contents, Tightening } from './queue-limits.ts';
 
 /** The ways to a count that is newer than the statistics. */
@@ -84,7 +85,7 @@ async function listContents(api: ManagementApi, wanted: readonly Tightening[]): 
       const route = vhost === undefined ? path`queues` : path`queues/${vhost}`;
       return expectList<Queue>(api, (await getInTime(api, route, query, 10_000)) ?? []);
     });
-    return new Map(lists.map((queue) => [keyOf(queue), queue]));
+    return new Map(lists.map((queue) => [objectKey(queue), queue]));
   };
   const [counts, samples] = await Promise.all([
     list(wanted, { columns: `vhost,name,state,${countColumns}`, ...totals }),
@@ -94,11 +95,9 @@ async function listContents(api: ManagementApi, wanted: readonly Tightening[]): 
     ),
   ]);
   const read = ({ queue }: Tightening) =>
-    contentsOf({ ...counts.get(keyOf(queue)), type: queue.type }, samples.get(keyOf(queue)));
+    contentsOf({ ...counts.get(objectKey(queue)), type: queue.type }, samples.get(objectKey(queue)));
   return new Map(wanted.map((one) => [one, read(one)]));
 }
-
-const keyOf = ({ vhost, name }: Queue): string => `${vhost}\0${name}`;
 
 /** Reads a list for each of a few virtual hosts, and else one for all. The items name their virtual host. */
 export async function readInVhosts<Item extends { readonly vhost?: string }>(

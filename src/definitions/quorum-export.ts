@@ -10,6 +10,7 @@ import { defaultQueueTypeToSet } from '../queues/quorum/redeclaration.ts';
 import { type Change, droppableFeatures, foreignKeys, highDeliveryLimit } from '../queues/quorum/settings.ts';
 import { policyDefinitionOf } from '../queues/rules/policy.ts';
 import { joinFirst } from '../text/first-few.ts';
+import { objectKey } from '../text/object-key.ts';
 import { firstVersionWith, hasFeature } from '../versions/capabilities.ts';
 import { changePolicies, listOf, policiesOf } from './document.ts';
 import { withoutMirroring } from './mirroring-policies.ts';
@@ -144,11 +145,11 @@ function replaceQueues(document: Fields, queues: readonly PlacedQueue[], { versi
     queue.staysBecause ? [[`a queue stays classic if ${queue.staysBecause}`, queue] as const] : [],
   );
   for (const line of [...describeChanges(converted, 'differs'), ...groupByReason(staying)]) warn(line);
-  const byName = new Map(converted.map((queue) => [`${queue.vhost}\0${queue.name}`, queue.arguments]));
+  const byName = new Map(converted.map((queue) => [objectKey(queue), queue.arguments]));
   return {
     ...document,
     queues: listOf(document, 'queues').map((queue) => {
-      const args = byName.get(`${queue.vhost}\0${queue.name}`);
+      const args = byName.get(objectKey(queue));
       if (args === undefined) return withOwnType(queue, version);
       return { ...queue, ...('type' in queue && { type: 'quorum' }), arguments: args };
     }),

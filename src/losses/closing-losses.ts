@@ -9,6 +9,7 @@ import { evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
 import { counted } from '../format/prose.ts';
 import { type Loss, queueObject } from '../queues/loss.ts';
 import { commandToType } from '../text/advice.ts';
+import { decodeObjectKey, objectKey } from '../text/object-key.ts';
 
 /** The connection of a consumer. Only a node knows its pid. */
 type Client = Readonly<Partial<Record<'vhost' | 'name' | 'user' | 'node' | 'pid', string | undefined>>>;
@@ -37,9 +38,9 @@ export async function closingLosses(
   let waiting = await ask();
   for (let seconds = 0; seconds < 3 && waiting.length > 0; seconds++) {
     await sleep(1000, undefined, { signal: context.signal });
-    const earlier = new Map(waiting.map((queue) => [keyOf(queue), queue.messages]));
+    const earlier = new Map(waiting.map((queue) => [objectKey(queue), queue.messages]));
     waiting = (await ask()).filter(
-      (queue) => earlier.has(keyOf(queue)) && (queue.ready > 0 || queue.messages === earlier.get(keyOf(queue))),
+      (queue) => earlier.has(objectKey(queue)) && (queue.ready > 0 || queue.messages === earlier.get(objectKey(queue))),
     );
   }
   return waiting.map(({ vhost, name, messages }) => ({
@@ -48,8 +49,6 @@ export async function closingLosses(
     avoid: `Let the consumers take these messages first: ${commandToType('await-queue', [name], { vhost, empty: true })}`,
   }));
 }
-
-const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name?: string } = {}) => `${vhost}\0${name}`;
 
 /** Most clusters have no such queue, and need only the first list. */
 async function overHttp({ cluster: { api } }: ClosingContext): Promise<readonly Consumed[]> {
@@ -61,10 +60,10 @@ async function overHttp({ cluster: { api } }: ClosingContext): Promise<readonly 
   const filled = withCounts.filter(({ messages }) => messages);
   if (filled.length === 0) return [];
   const consumers = await collectItems(queueConsumerItems(api, undefined, ['queue']));
-  const byQueue = Map.groupBy(consumers, ({ queue }) => keyOf(queue));
+  const byQueue = Map.groupBy(consumers, ({ queue }) => objectKey(queue ?? {}));
   return filled.flatMap(({ vhost = '', name = '', messages = 0, messages_ready: ready = 0 }) => {
     const clients = byQueue
-      .get(keyOf({ vhost, name }))
+      .get(objectKey({ vhost, name }))
       ?.map(({ channel_details: { connection_name: name, user, node } = {} }) => ({ vhost, name, user, node }));
     return clients ? { vhost, name, ready, messages, clients } : [];
   });
@@ -89,7 +88,7 @@ async function onNode(context: ClosingContext, httpError: unknown): Promise<read
   const decode = (word = '') => Buffer.from(word, 'base64').toString().split('\0');
   const answer = await evaluateOnAnyNode(context, { expression, httpError, isQuick: true });
   return [...answer.matchAll(/^consumed (\S+) (\d+) (\d+) (.+)$/gm)].map(([, key, ready, messages, words = '']) => {
-    const [vhost = '', name = ''] = decode(key);
+    const { vhost, name } = decodeObjectKey(key ?? '');
     const clients = words
       .split(' ')
       .map(decode)

@@ -1,6 +1,7 @@
 import type { Queue } from '../api/queues.ts';
 import type { Node } from '../cluster/cluster.ts';
 import { CheckFailed } from '../errors.ts';
+import { objectKey } from '../text/object-key.ts';
 
 export type ToolNode = Pick<Node, 'name' | 'tool'>;
 
@@ -46,4 +47,4 @@ function selectionOf(queues: readonly Queue[]): string {
   return `IsWanted = fun(_, R) -> ${areReplicated ? 'amqqueue:get_type(R) =/= rabbit_classic_queue' : 'true'} end`;
 }
 
-const keyOf = ({ vhost, name }: Queue): string => Buffer.from(`${vhost}\0${name}`).toString('base64');
+const keyOf = (queue: Queue): string => Buffer.from(objectKey(queue)).toString('base64');

@@ -2,6 +2,7 @@ import type { Queue } from '../api/queues.ts';
 import { hasQueueTotals } from '../api/unlisted-queues.ts';
 import type { Node } from '../cluster/cluster.ts';
 import { CheckFailed } from '../errors.ts';
+import { objectKey } from '../text/object-key.ts';
 
 /**
  * Adds the queues that HTTP omits (see `hasQueueTotals`), with their type and node from the node tool.
@@ -17,7 +18,7 @@ export async function withOmittedQueues(
     throw new CheckFailed(`the node tool could not list the queues on ${node.name} (code ${code})`, {
       hint: stderr.trim(),
     });
-  const known = new Set(listed.map(({ vhost, name }) => `${vhost}\0${name}`));
+  const known = new Set(listed.map(objectKey));
   const omitted = [...stdout.matchAll(/^queue (\S+) (\S+) rabbit_(\w+)_queue (\S+)$/gm)]
     .map(([, vhost = '', name = '', type = '', home = '']) => ({
       vhost: decode(vhost),
@@ -25,7 +26,7 @@ export async function withOmittedQueues(
       type,
       node: home,
     }))
-    .filter(({ vhost, name }) => !known.has(`${vhost}\0${name}`));
+    .filter((one) => !known.has(objectKey(one)));
   return [...listed, ...omitted];
 }
 

@@ -8,6 +8,7 @@ import { hasNotConnected, requireConnection } from '../cluster/tool-connection.t
 import { hiddenVhosts } from '../cluster/visibility.ts';
 import { asUnknown, CheckFailed, CliError, Interrupted } from '../errors.ts';
 import { commandToType } from '../text/advice.ts';
+import { decodeObjectKey, objectKey } from '../text/object-key.ts';
 
 /**
  * What happens to the node. `drain` only disconnects its clients. `leave` does the same, and omits the queues that are
@@ -79,7 +80,7 @@ export async function findBacklogs(
       const mayFallBack = error instanceof CliError && !(error instanceof Interrupted) && allowsStatistics(error);
       return (mayFallBack && (await fromStatistics(node).catch(asUnknown))) || Promise.reject(error);
     });
-    return new Map(queues.flatMap((queue) => foresee(queue) ?? []).map((queue) => [keyOf(queue), queue]));
+    return new Map(queues.flatMap((queue) => foresee(queue) ?? []).map((queue) => [objectKey(queue), queue]));
   };
   const first = await ask();
   let found = [...first.values()].flatMap((queue) => backlogOf(queue, stop, queue) ?? []);
@@ -87,8 +88,8 @@ export async function findBacklogs(
     await clock.sleep(1000, signal);
     const now = await ask();
     found = found.flatMap((backlog) => {
-      const queue = now.get(keyOf(backlog));
-      return (queue && backlogOf(queue, stop, first.get(keyOf(backlog)))) ?? [];
+      const queue = now.get(objectKey(backlog));
+      return (queue && backlogOf(queue, stop, first.get(objectKey(backlog)))) ?? [];
     });
   }
   return found.toSorted((one, other) => (other.messages ?? 0) - (one.messages ?? 0));
@@ -101,8 +102,6 @@ export function backlogAdvice(backlogs: readonly Backlog[]): string {
   const move = commandToType('move-messages', [movable.name], { vhost: movable.vhost, to: 'QUORUM_QUEUE' });
   return `Let consumers take these messages first, or move them to a quorum queue: ${move}`;
 }
-
-const keyOf = ({ vhost, name }: Pick<Backlog, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
 /** Returns the loss if messages that the queue had `earlier` are still waiting. */
 function backlogOf(queue: ExposedQueue, stop: Stop, earlier: ExposedQueue | undefined): Backlog | undefined {
@@ -143,13 +142,11 @@ async function askNode(node: Pick<Node, 'name' | 'tool'>, stop: Stop, signal: Ab
       hint: stderr.trim(),
     });
   return [...stdout.matchAll(/^exposed (\S+) (.+)$/gm)].map(([, key = '', words = '']): ExposedQueue => {
-    const [vhost = '', ...name] = Buffer.from(key, 'base64').toString().split('\0');
     const [local, durable, autoDelete, promotes, mirrors, synchronised, ...numbers] = words.split(' ');
     const [messages, persistent = 0, unacknowledged = 0, received = 0, consumers = 0, consumersElsewhere = 0] =
       numbers.map(Number);
     return {
-      vhost,
-      name: name.join('\0'),
+      ...decodeObjectKey(key),
       isLocal: local === 'true',
       isDurable: durable === 'true',
       isAutoDelete: autoDelete === 'true',

@@ -1,5 +1,6 @@
 import type { ManagementApi } from '../api/management-api.ts';
 import type { Clock } from '../async/clock.ts';
+import { objectKey } from '../text/object-key.ts';
 import { Inspector } from './inspector.ts';
 import { Frame } from './layout.ts';
 import { mainList } from './main-list.ts';
@@ -10,7 +11,6 @@ import {
   History,
   initialView,
   nextIn,
-  queueKey,
   type ScreenState,
   type Subject,
   splitKeys,
@@ -144,8 +144,8 @@ export class LiveView {
   #dataChanged(): void {
     if (this.#selected !== undefined) {
       const { scroll } = this.#view;
-      const keys = this.#subjects().map(queueKey);
-      const found = keys.indexOf(queueKey(this.#selected));
+      const keys = this.#subjects().map(objectKey);
+      const found = keys.indexOf(objectKey(this.#selected));
       const at = found === -1 ? Math.max(0, Math.min(scroll.queues, keys.length - 1)) : found;
       this.#view = { ...this.#view, scroll: { ...scroll, queues: at } };
     }

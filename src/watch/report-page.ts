@@ -1,4 +1,5 @@
 import { counted } from '../format/prose.ts';
+import { parseObjectKey } from '../text/object-key.ts';
 import { formatAmount, formatBytes, formatRate } from './format-numbers.ts';
 import { needsAttention } from './record.ts';
 import { type Chart, type ChartLine, chartFigure, escapeHtml, formatUtc } from './report-chart.ts';
@@ -116,7 +117,7 @@ function longestQueueLines({ slots }: WatchReportData): readonly ChartLine[] {
 
 /** `orders in /shop`. */
 function queueLabel(key: string): string {
-  const [vhost = '', name = ''] = key.split('\0');
+  const { vhost, name } = parseObjectKey(key);
   return vhost === '/' ? name : `${name} in ${vhost}`;
 }
 

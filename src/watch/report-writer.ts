@@ -4,11 +4,11 @@ import { levels } from '../checks/finding.ts';
 import { ConfigError, Defect, UsageError } from '../errors.ts';
 import { fileError } from '../system/file-error.ts';
 import { isWindows } from '../system/platform.ts';
+import { objectKey } from '../text/object-key.ts';
 import { percentUsed } from './format-numbers.ts';
 import { gapTexts } from './gaps.ts';
 import { type EventRecord, rateNames, type WatchRecord } from './record.ts';
 import { reportPage } from './report-page.ts';
-import { queueKey } from './screen-state.ts';
 
 /** The data of a report. */
 export interface WatchReportData {
@@ -60,7 +60,7 @@ export class ReportWriter {
       slots.add(`http ${node.name}`, time, node.http?.answers === true ? node.http.milliseconds : null);
       slots.add(`runs ${node.name}`, time, node.running === null ? null : node.running ? 1 : 0, 'smallest');
     }
-    for (const queue of record.queues?.longest ?? []) slots.add(`queue ${queueKey(queue)}`, time, queue.messages);
+    for (const queue of record.queues?.longest ?? []) slots.add(`queue ${objectKey(queue)}`, time, queue.messages);
     this.#forgetShort(slots);
   }
 

@@ -3,6 +3,7 @@ import { queueName } from '../checks/finding.ts';
 import { displayWidth } from '../format/prose.ts';
 import { clockTime } from '../format/time-text.ts';
 import { visible } from '../format/visible.ts';
+import { objectKey } from '../text/object-key.ts';
 import { type Detail, recordedDetails } from './inspector.ts';
 import { clipLine, type Line, segment, type Tone } from './layout.ts';
 import { ageNote, mainList } from './main-list.ts';
@@ -11,7 +12,6 @@ import {
   type KeyContext,
   mainLists,
   nextIn,
-  queueKey,
   type ScreenSection,
   type ScreenState,
   type Subject,
@@ -180,7 +180,7 @@ function detailLines(state: ScreenState, subject: Subject, width: number): reado
   const { detailed, record, replay } = state;
   const isQueue = subject.kind === 'queue';
   const name = isQueue ? queueName(subject.vhost, subject.name) : subject.name;
-  const recorded = record?.queues?.longest.find((queue) => isQueue && queueKey(queue) === queueKey(subject));
+  const recorded = record?.queues?.longest.find((queue) => isQueue && objectKey(queue) === objectKey(subject));
   const replayNote = recorded ? 'a recording has only these details' : 'not among the recorded queues at this time';
   const note = replay !== undefined ? replayNote : detailed === undefined ? 'loading …' : detailed.problem;
   return [

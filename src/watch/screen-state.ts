@@ -1,3 +1,4 @@
+import { objectKey } from '../text/object-key.ts';
 import { percentUsed } from './format-numbers.ts';
 import type { Answer } from './inspector.ts';
 import type { EventRecord, QueueRecord, QueueSort, WatchRecord } from './record.ts';
@@ -85,8 +86,8 @@ export class History {
     );
     for (const node of record.nodes) push(this.#memory, node.name, percentUsed(node.memory));
     const { longest: queues = [] } = record.queues ?? {};
-    retainSeries(this.#queues, queues.map(queueKey));
-    for (const queue of queues) push(this.#queues, queueKey(queue), queue.messages);
+    retainSeries(this.#queues, queues.map(objectKey));
+    for (const queue of queues) push(this.#queues, objectKey(queue), queue.messages);
   }
 
   /** Returns the history of a rate or total by its key in the record. */
@@ -101,11 +102,9 @@ export class History {
 
   /** Returns the history of a queue's message count. */
   lengthOf(queue: QueueRecord): readonly (number | null)[] {
-    return this.#queues.get(queueKey(queue)) ?? [];
+    return this.#queues.get(objectKey(queue)) ?? [];
   }
 }
-
-export const queueKey = ({ vhost, name }: Pick<QueueRecord, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
 function push(series: Map<string, Samples>, name: string, value: number | null): void {
   const values = series.get(name) ?? [];

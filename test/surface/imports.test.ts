@@ -201,6 +201,7 @@ const forAll = [
   'text/advice.ts',
   'text/first-few.ts',
   'text/hide-secrets.ts',
+  'text/object-key.ts',
   'async/on-abort.ts',
   'system/local-failure.ts',
   'system/platform.ts',

@@ -5,6 +5,7 @@ import type { ManagementApi } from '../../api/management-api.ts';
 import type { Queue } from '../../api/queues.ts';
 import { collectItems } from '../../async/items.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { type Flow, flowCounters, flowOf, readQueueFlows, readUserFlows, type Window } from '../facts/flows.ts';
 import { isShortLived } from '../finding.ts';
 import { isGeneratedName } from '../queue-list.ts';
@@ -78,12 +79,12 @@ export async function measureFlows(api: ManagementApi, window: Window, now: () =
   ]);
   const consumersOf = new Map<string, FlowClient[]>();
   for (const { queue, channel_details: { user, peer_host: host } = {} } of consumers)
-    if (user !== undefined) append(consumersOf, `${queue?.vhost}\0${queue?.name}`, { user, host });
+    if (user !== undefined) append(consumersOf, objectKey(queue ?? {}), { user, host });
   const found: MeasuredFlow[] = [];
   const changing = new Map<string, (FlowClient & { vhost: string; queue: Queue })[]>();
   for (const { queue: of, published: feed, taken } of queues) {
     const { vhost = '', name: queue = '' } = of;
-    const clients = distinct(consumersOf.get(`${vhost}\0${queue}`) ?? []);
+    const clients = distinct(consumersOf.get(objectKey({ vhost, name: queue })) ?? []);
     found.push({ vhost, queue, of, direction: 'publish', ...feed, clients: [] });
     found.push({ vhost, queue, of, direction: 'consume', ...taken, clients, feed, hasMessages: hasMessages(of) });
     if (mayChangeName(of))
@@ -139,9 +140,7 @@ function distinct(clients: readonly FlowClient[]): readonly FlowClient[] {
 const hasMessages = ({ type, messages }: Queue): boolean => type !== 'stream' && messages !== 0;
 
 const mayChangeName = (queue: Queue): boolean =>
-  isShortLived({ ...queue, durable: true }) ||
-  isGeneratedName(queue.name ?? '') ||
-  isLinkQueue(`${queue.vhost}\0${queue.name}`);
+  isShortLived({ ...queue, durable: true }) || isGeneratedName(queue.name ?? '') || isLinkQueue(objectKey(queue));
 
 /** Returns the steady flows of a long window. */
 export function steadyFlows({ flows, stepMs }: Measurement): readonly WatchedFlow[] {

@@ -1,5 +1,6 @@
 import { lastingIdentity } from '../../queues/link-queues.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { parseObjectKey } from '../../text/object-key.ts';
 import { joinNames, queueName } from '../finding.ts';
 import { notChecked, type RunFinding, warning } from '../preflight/verdict.ts';
 import { setDefaultQueueType } from './refusal-advice.ts';
@@ -26,7 +27,7 @@ export function missingConsumers(before: Usage, { consumers }: Usage): readonly 
   if (consumers === undefined) return [];
   const [then, now] = [lastingCounts(before.consumers), lastingCounts(consumers)];
   return Object.entries(before.consumers ?? {}).flatMap(([identity, expected]) => {
-    const [vhost, name] = identity.split('\0');
+    const { vhost, name } = parseObjectKey(identity);
     const found = consumers[identity] ?? 0;
     const lasting = lastingIdentity(identity);
     const hasMoved = (now.get(lasting) ?? 0) >= (then.get(lasting) ?? 0);

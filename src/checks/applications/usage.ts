@@ -4,6 +4,7 @@ import { getFullOverview } from '../../api/overview.ts';
 import { listQueues } from '../../api/queues.ts';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
 import { asUnknown } from '../../errors.ts';
+import { objectKey } from '../../text/object-key.ts';
 
 /** How applications use a cluster. A part is undefined if the cluster does not report it. */
 export interface Usage {
@@ -36,9 +37,7 @@ export async function readLastingUsage(api: ManagementApi): Promise<Usage> {
   if (counts.length === 0) return usage;
   const queues = await listQueues(api, undefined, ['auto_delete', 'exclusive']).catch(asUnknown);
   const lasting = new Set(
-    queues
-      ?.filter((queue) => !queue.auto_delete && !queue.exclusive && !queue.name?.startsWith('amq.'))
-      .map(({ vhost, name }) => `${vhost}\0${name}`),
+    queues?.filter((queue) => !queue.auto_delete && !queue.exclusive && !queue.name?.startsWith('amq.')).map(objectKey),
   );
   return { ...usage, consumers: queues && Object.fromEntries(counts.filter(([queue]) => lasting.has(queue))) };
 }

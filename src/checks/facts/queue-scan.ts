@@ -1,6 +1,7 @@
 import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
 import { CliError, Interrupted } from '../../errors.ts';
 import { countMessages } from '../../queues/message-counts.ts';
+import { objectKey } from '../../text/object-key.ts';
 import type { AnsweringNode } from './snapshot.ts';
 
 export interface ScannedQueue {
@@ -28,12 +29,12 @@ export async function scanQueues(
     for (const queue of batch) {
       const isCounted = queue.messages !== undefined;
       if (isCounted || isOutOfService(queue)) visit({ queue, hasStatistics: isCounted && !areOff });
-      else uncounted.set(keyOf(queue), queue);
+      else uncounted.set(objectKey(queue), queue);
     }
   }
   const complete = (more: Queue) => {
-    const queue = uncounted.get(keyOf(more));
-    if (queue !== undefined) uncounted.set(keyOf(queue), { ...queue, ...more });
+    const queue = uncounted.get(objectKey(more));
+    if (queue !== undefined) uncounted.set(objectKey(queue), { ...queue, ...more });
   };
   try {
     if (uncounted.size > 0 && (areOff || total <= maxQueuesToAsk))
@@ -66,8 +67,6 @@ const columns = [
 const maxQueuesToAsk = 5000;
 
 const isStream = ({ type }: Queue): boolean => type === 'stream';
-
-const keyOf = ({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
 export const isOutOfService = ({ state = '' }: Queue): boolean =>
   ['down', 'minority', 'stopped', 'crashed', 'terminated'].includes(state);

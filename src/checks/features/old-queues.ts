@@ -7,9 +7,9 @@ import { CheckFailed, CliError, Interrupted } from '../../errors.ts';
 import type { ToolNode } from '../../queues/ask-queues.ts';
 import { script } from '../../ssh/script.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { decodeObjectKey } from '../../text/object-key.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { joinQueueNames } from '../finding.ts';
-import { decodeQueue } from '../inventory/ask-node.ts';
 
 /** A quorum queue that rabbitmq_4.0.0 would ruin. */
 export interface OldQueue {
@@ -44,7 +44,7 @@ export async function listOldQueues(node: ToolNode): Promise<readonly OldQueue[]
   }
   return [...stdout.matchAll(/^old (.+)$/gm)].map(([, line = '']) => {
     const [key = '', ...missing] = line.split(' ');
-    return { ...decodeQueue(key), missing };
+    return { ...decodeObjectKey(key), missing };
   });
 }
 

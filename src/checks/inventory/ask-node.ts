@@ -2,6 +2,7 @@ import { requireConnection } from '../../cluster/tool-connection.ts';
 import { CheckFailed } from '../../errors.ts';
 import type { ToolNode } from '../../queues/ask-queues.ts';
 import { script } from '../../ssh/script.ts';
+import { decodeObjectKey } from '../../text/object-key.ts';
 import { withOtherGroups } from './raft-groups.ts';
 
 /** The kinds of differences, with the meaning of their `detail`. */
@@ -69,15 +70,9 @@ export async function askDifferences(node: ToolNode): Promise<readonly Differenc
   }
   return [...stdout.matchAll(/^([a-z_]+) ([\w+/=]+) (\S*)$/gm)].map(([, kind, key = '', detail = '']) => ({
     ...(kind === 'empty' ? ({ kind: 'dead', isEmpty: true } as const) : { kind: kind as Kind }),
-    ...decodeQueue(key),
+    ...decodeObjectKey(key),
     detail,
   }));
-}
-
-/** Scripts print a queue as `VHOST\0NAME` in base64. */
-export function decodeQueue(key: string): Pick<Difference, 'vhost' | 'name'> {
-  const [vhost = '', ...name] = Buffer.from(key, 'base64').toString().split('\0');
-  return { vhost, name: name.join('\0') };
 }
 
 export const streamCoordinator = { vhost: '', name: 'rabbit_stream_coordinator' };

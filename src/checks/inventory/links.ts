@@ -8,6 +8,7 @@ import { vhostsOfHiddenShovels } from '../../cluster/visibility.ts';
 import { NotFound } from '../../errors.ts';
 import { commandToType } from '../../text/advice.ts';
 import { hideInLogLine } from '../../text/hide-secrets.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { notCheckedIn } from '../facts/missing-data.ts';
 import { firstNode } from '../facts/node-queries.ts';
 import { answering, inScope, type Snapshot } from '../facts/snapshot.ts';
@@ -45,15 +46,15 @@ export const checkShovels = (facts: LinkFacts): Promise<Outcome> =>
     const unreported = (defined ?? []).some(({ vhost }) => reported.every((one) => one.vhost !== vhost));
     const hidden = unreported ? await vhostsOfHiddenShovels(api, reported) : [];
     // A shovel that has moved leaves its last state on the former node, and one that keeps crashing may have no state.
-    const running = new Set(reported.filter(runs).map(keyOf));
-    const all = new Map([...(defined ?? []), ...reported].map((one): [string, Shovel] => [keyOf(one), { ...one }]));
+    const running = new Set(reported.filter(runs).map(objectKey));
+    const all = new Map([...(defined ?? []), ...reported].map((one): [string, Shovel] => [objectKey(one), { ...one }]));
     // The state of a deleted shovel lingers.
-    const deleted = new Set(undefinedShovels(reported, defined).map(keyOf));
-    const isStopped = (one: Shovel) => !running.has(keyOf(one)) && !hidden.includes(one.vhost ?? '');
+    const deleted = new Set(undefinedShovels(reported, defined).map(objectKey));
+    const isStopped = (one: Shovel) => !running.has(objectKey(one)) && !hidden.includes(one.vhost ?? '');
     const stopped = [...all.values()].filter(
-      (one) => !deleted.has(keyOf(one)) && isStopped(one) && !isOfRun(one.vhost, one.name),
+      (one) => !deleted.has(objectKey(one)) && isStopped(one) && !isOfRun(one.vhost, one.name),
     );
-    const leftOver = await confirmed(facts, undefinedShovels(reported, defined).filter(runs), keyOf, async () =>
+    const leftOver = await confirmed(facts, undefinedShovels(reported, defined).filter(runs), objectKey, async () =>
       undefinedShovels(...(await look())).filter(runs),
     );
     return { found: shovelFindings(stopped, asked, nodes), notChecked: [], notes: leftOverNotes(leftOver), hidden };
@@ -62,8 +63,8 @@ export const checkShovels = (facts: LinkFacts): Promise<Outcome> =>
 const runs = ({ state = '' }: Shovel): boolean => !stoppedStates.includes(state);
 
 function undefinedShovels(reported: readonly Shovel[], defined: readonly Parameter[] | undefined): readonly Shovel[] {
-  const keys = new Set(defined?.map(keyOf));
-  return defined === undefined ? [] : reported.filter((one) => one.type !== 'static' && !keys.has(keyOf(one)));
+  const keys = new Set(defined?.map(objectKey));
+  return defined === undefined ? [] : reported.filter((one) => one.type !== 'static' && !keys.has(objectKey(one)));
 }
 
 /** Finds federation links that do not run, that no node reports, or that no policy asks for. */
@@ -136,8 +137,6 @@ const stoppedStates = ['starting', 'terminated'];
 /** A run watches its own shovels and upstreams, and takes a shovel that is gone for one that has moved its messages. */
 const isOfRun = (vhost = '', name = ''): boolean =>
   /^rabbitctl-(move|migrate)\./.test(name) || vhost.startsWith('rabbitctl-measure-');
-
-const keyOf = ({ vhost, name }: Shovel | Parameter): string => `${vhost}\0${name}`;
 
 /** Asks nothing if no node has enabled the plugin. Only its management plugin reports the states. */
 async function withPlugin(

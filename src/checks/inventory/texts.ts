@@ -1,4 +1,5 @@
 import { commandToType, containerOfNode, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import {
   type HealthFinding,
   type HealthNote,
@@ -32,7 +33,7 @@ export function describeDifferences(all: readonly Seen[]): Outcome {
   const groups = new Map<string, Map<string, Seen>>();
   for (const one of all) {
     const key = `${one.kind} ${clusterWide.includes(one.kind) ? one.detail : one.node} ${one.kind.includes('group') ? one.name : ''}`;
-    groups.set(key, (groups.get(key) ?? new Map()).set(`${one.vhost}\0${one.name}`, one));
+    groups.set(key, (groups.get(key) ?? new Map()).set(objectKey(one), one));
   }
   return mergeOutcomes(
     [...groups.values()].flatMap((group) => {

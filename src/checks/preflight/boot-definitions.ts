@@ -11,6 +11,7 @@ import { kindSpecs, listOf } from '../../definitions/document.ts';
 import { typeOfQueue } from '../../queues/quorum/convert.ts';
 import { isWindows } from '../../system/platform.ts';
 import { commandHere, commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { quoteWords } from '../../text/quote.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { settingsOf } from '../../versions/config-settings.ts';
@@ -54,17 +55,17 @@ export async function bootDefinitions(
   const found = await surveyBootDefinitions(nodes);
   const vhosts = found.files.length === 0 ? [] : await listVhosts(via.member.node.api);
   const durable = survey.queues?.filter(({ durable }) => durable !== false);
-  const used = durable && new Set(durable.map((queue) => `${queue.vhost}\0${typeOfQueue(queue)}`));
+  const used = durable && new Set(durable.map((queue) => objectKey({ vhost: queue.vhost, name: typeOfQueue(queue) })));
   const current = vhosts
     .map((vhost) => [vhost.name ?? '', defaultQueueTypeOf(vhost) ?? nodes[0]?.boot.queueType ?? 'classic'] as const)
-    .filter(([name, type]) => used?.has(`${name}\0${type}`) ?? true);
-  const queues = new Set(survey.queues?.map(({ vhost, name }) => `${vhost}\0${name}`));
+    .filter(([name, type]) => used?.has(objectKey({ vhost: name, name: type })) ?? true);
+  const queues = new Set(survey.queues?.map(objectKey));
   const verdicts = bootVerdicts(found, {
     from,
     to,
     planned,
     current: new Map(current),
-    hasQueue: ({ vhost, name }) => queues.has(`${vhost}\0${name}`),
+    hasQueue: (one) => queues.has(objectKey(one)),
     permits: (feature) => isPermitted(feature, survey),
   });
   // Such a restart imports the file only if it has changed, which rabbitctl cannot tell.

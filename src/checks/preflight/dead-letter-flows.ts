@@ -7,9 +7,9 @@ import { countMessages } from '../../queues/message-counts.ts';
 import { isAtLeastOnce } from '../../queues/quorum/settings.ts';
 import { deadLetterRoute, limitOf } from '../../queues/rules/policy.ts';
 import { reachedQueues, readRoutes } from '../../queues/rules/routes.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { flowCounters, sampleQuery, samplesOf } from '../facts/flows.ts';
 import { keepsDropping } from '../queue-health/queue-flow.ts';
-import { queueKey } from '../survey/queue-copies.ts';
 
 /**
  * Returns those of `sources` that are dead-lettering now, and whose dead letters depend on one of the `disturbed` queues.
@@ -21,7 +21,7 @@ export async function findDeadLetterFlows(
   disturbed: readonly Pick<Queue, 'vhost' | 'name'>[],
 ): Promise<readonly Queue[]> {
   const flowing = sources.length === 0 || disturbed.length === 0 ? [] : await selectFlowing(api, sources);
-  const keys = new Set(disturbed.map(queueKey));
+  const keys = new Set(disturbed.map(objectKey));
   const found = await Promise.all(
     [...Map.groupBy(flowing, ({ vhost = '' }) => vhost)].map(async ([vhost, queues]) => {
       const routes = queues.every((queue) => routeOf(queue).exchange === '') ? new Map() : await readRoutes(api, vhost);
@@ -32,7 +32,7 @@ export async function findDeadLetterFlows(
         const targets = reachedQueues(routes, route);
         // Only the leader of a quorum queue sends dead letters, and an election can lose them.
         const involved = queue.type === 'quorum' && targets.length > 0 ? [...targets, queue.name ?? ''] : targets;
-        return involved.some((name) => keys.has(queueKey({ vhost, name })));
+        return involved.some((name) => keys.has(objectKey({ vhost, name })));
       });
     }),
   );
@@ -62,21 +62,21 @@ const query = {
 
 /** Selects the delay queues that had messages in the last minute, and the queues that keep dropping what they receive. */
 async function selectFlowing(api: ManagementApi, sources: readonly Queue[]): Promise<readonly Queue[]> {
-  const recent = new Map<string, Queue | undefined>(sources.map((queue) => [queueKey(queue), undefined]));
+  const recent = new Map<string, Queue | undefined>(sources.map((queue) => [objectKey(queue), undefined]));
   for await (const queues of streamItems<Queue>(api, path`queues`, query))
-    for (const queue of queues) if (recent.has(queueKey(queue))) recent.set(queueKey(queue), queue);
+    for (const queue of queues) if (recent.has(objectKey(queue))) recent.set(objectKey(queue), queue);
   const delays = sources.filter(
     (queue) =>
       limitOf('message-ttl', queue.arguments, policyOf(queue)) <= longestDelay &&
-      !recent.get(queueKey(queue))?.consumers,
+      !recent.get(objectKey(queue))?.consumers,
   );
   // A new queue has no statistics yet, and they may be off.
-  const unsampled = new Set(delays.map(queueKey).filter((key) => recent.get(key)?.messages_details === undefined));
-  const only = (queue: Queue) => unsampled.has(queueKey(queue));
+  const unsampled = new Set(delays.map(objectKey).filter((key) => recent.get(key)?.messages_details === undefined));
+  const only = (queue: Queue) => unsampled.has(objectKey(queue));
   const counted = unsampled.size === 0 ? [] : await countMessages(api, { only, acceptsLag: true });
   const filled = new Set([
-    ...counted.filter(({ messages = 0 }) => messages > 0).map(queueKey),
-    ...delays.map(queueKey).filter((key) => samplesOf(recent.get(key), 'messages').some(({ sample }) => sample > 0)),
+    ...counted.filter(({ messages = 0 }) => messages > 0).map(objectKey),
+    ...delays.map(objectKey).filter((key) => samplesOf(recent.get(key), 'messages').some(({ sample }) => sample > 0)),
   ]);
-  return sources.filter((queue) => filled.has(queueKey(queue)) || keepsDropping(recent.get(queueKey(queue)) ?? {}));
+  return sources.filter((queue) => filled.has(objectKey(queue)) || keepsDropping(recent.get(objectKey(queue)) ?? {}));
 }

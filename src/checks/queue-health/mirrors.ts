@@ -2,6 +2,7 @@ import type { Queue } from '../../api/queues.ts';
 import { asRecord } from '../../api/shapes.ts';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
 import { commandToType, lines, migrationAdvice } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { type NamedNode, runsWith } from '../facts/node-queries.ts';
 import { type HealthFinding, joinQueueNames, queueSubjects } from '../finding.ts';
 import { type CriticalQueue, criticalQueues } from './quorum.ts';
@@ -78,5 +79,5 @@ export const isSyncing = ({ state = '', sync_messages: sent }: Queue): boolean =
 export async function listSyncingQueues({ node }: NamedNode): Promise<ReadonlySet<string>> {
   const queues = await listQueuesWithPolicies(node.api, ['state', 'sync_messages']);
   const filling = queues.filter((queue) => isSyncing(queue) || syncsAutomatically(queue));
-  return new Set(filling.map(({ vhost, name }) => `${vhost}\0${name}`));
+  return new Set(filling.map(objectKey));
 }

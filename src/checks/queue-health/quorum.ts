@@ -7,6 +7,7 @@ import { mayFilterHealthChecks, wholeHealthCheck } from '../../cluster/visibilit
 import { CheckFailed, NotPermitted } from '../../errors.ts';
 import { listPlacements } from '../../queues/queue-replicas.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.ts';
 import {
   askNodeTool,
@@ -179,9 +180,9 @@ function underReplicated(
   queues: readonly Queue[],
   nodes: readonly string[],
 ): readonly CriticalQueue[] {
-  const replicas = new Map(queues.map((queue) => [`${queue.vhost}\0${queue.name}`, queue.members]));
+  const replicas = new Map(queues.map((queue) => [objectKey(queue), queue.members]));
   return critical.filter(({ vhost, name }) => {
-    const all = replicas.get(`${vhost}\0${name}`) ?? nodes;
+    const all = replicas.get(objectKey({ vhost, name })) ?? nodes;
     return all.filter((node) => nodes.includes(node)).length <= Math.floor(all.length / 2) + 1;
   });
 }

@@ -9,6 +9,7 @@ import { asUnknown } from '../../errors.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
 import { countMessages, totalMessages } from '../../queues/message-counts.ts';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hasStaleMirror, syncsAutomatically } from '../queue-health/mirrors.ts';
 import { isLeaderless } from '../queue-health/queues.ts';
 
@@ -42,7 +43,7 @@ export async function takeBaseline(
   const queues = await countQueuesOf(baseline, cluster, members).catch(asUnknown);
   const short = queues?.filter(({ messages = 0 }) => messages > 0 && messages <= mostInFlight) ?? [];
   const consumers = short.length === 0 ? {} : ((await countConsumers(cluster.api).catch(asUnknown)) ?? {});
-  const inFlight = totalMessages(short.filter((queue) => identityOf(queue) in consumers));
+  const inFlight = totalMessages(short.filter((queue) => objectKey(queue) in consumers));
   return { ...baseline, messages: (queues && totalMessages(queues)) ?? null, ...(inFlight && { inFlight }) };
 }
 
@@ -68,9 +69,9 @@ export async function takeBaselineWithoutCount(
   const durable = queues.filter((queue) => outlivesRestart(queue) && probeIdOf(queue.name) === undefined);
   const mirrored = durable.filter((queue) => hasStaleMirror(queue) && !syncsAutomatically(queue));
   return {
-    queues: durable.map(identityOf).toSorted(),
-    leaderless: durable.filter(isLeaderless).map(identityOf).toSorted(),
-    ...(mirrored.length > 0 && { unsynchronised: mirrored.map(identityOf).toSorted() }),
+    queues: durable.map(objectKey).toSorted(),
+    leaderless: durable.filter(isLeaderless).map(objectKey).toSorted(),
+    ...(mirrored.length > 0 && { unsynchronised: mirrored.map(objectKey).toSorted() }),
     messages: null,
     leaders: countByNode(queues.filter(hasLeader)),
     connections: overview.object_totals?.connections ?? null,
@@ -94,7 +95,7 @@ async function countQueuesOf({ queues, leaderless }: Baseline, { api }: Cluster,
   return countMessages(api, {
     node: via?.node,
     expected: wanted.size,
-    only: (queue) => wanted.has(identityOf(queue)),
+    only: (queue) => wanted.has(objectKey(queue)),
   });
 }
 
@@ -109,8 +110,6 @@ const outlivesRestart = (queue: Queue): boolean =>
 
 const expires = ({ arguments: args, effective_policy_definition: policy }: Queue): boolean =>
   asRecord(args)['x-expires'] !== undefined || asRecord(policy).expires !== undefined;
-
-const identityOf = ({ vhost, name }: Pick<Queue, 'vhost' | 'name'>): string => `${vhost}\0${name}`;
 
 /** A classic queue has a leader only if it has mirrors. */
 export const hasLeader = ({ type, slave_nodes: mirrors }: Queue): boolean =>

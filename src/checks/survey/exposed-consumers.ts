@@ -10,6 +10,7 @@ import { asUnknown } from '../../errors.ts';
 import { shownName } from '../../format/visible.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
 import { joinFirst } from '../../text/first-few.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { queueName } from '../finding.ts';
 
 /** A consumer. For some protocols, the server names no client. */
@@ -103,7 +104,9 @@ export async function listConsumers(api: ManagementApi): Promise<readonly Subscr
       user: channel?.user,
       host: channel?.peer_host,
     }))
-    .filter(({ connection, vhost, queue }) => !connection?.startsWith('<') && !isLinkQueue(`${vhost}\0${queue}`));
+    .filter(
+      ({ connection, vhost, queue }) => !connection?.startsWith('<') && !isLinkQueue(objectKey({ vhost, name: queue })),
+    );
 }
 
 /**
@@ -118,7 +121,7 @@ export async function listLiveConsumers(
   const all = await list(api);
   const deleted = new Set(exposed.filter(({ isDurable }) => !isDurable).map(keys.queue));
   if (!all.some((one) => deleted.has(keys.queue(one)))) return all;
-  for (const { vhost, name } of await listQueueRecords(api, undefined, [])) deleted.delete(`${vhost}\0${name}`);
+  for (const queue of await listQueueRecords(api, undefined, [])) deleted.delete(objectKey(queue));
   return all.filter((one) => !deleted.has(keys.queue(one)));
 }
 
@@ -139,7 +142,7 @@ export function exposedIn(
   nodes: readonly string[],
 ): readonly ExposedConsumer[] {
   const exposed = queues.filter((queue) => isUnreplicated(queue) && nodes.includes(queue.node ?? ''));
-  const byKey = new Map(exposed.map((queue) => [`${queue.vhost}\0${queue.name}`, queue]));
+  const byKey = new Map(exposed.map((queue) => [objectKey(queue), queue]));
   const count = counterOf(all);
   return all.flatMap((one) => {
     const queue = byKey.get(keys.queue(one));
@@ -160,7 +163,7 @@ function endOf({
 }
 
 const keys = {
-  queue: ({ vhost, queue }: Subscription) => `${vhost}\0${queue}`,
+  queue: ({ vhost, queue }: Subscription) => objectKey({ vhost, name: queue }),
   connection: ({ connection }: Subscription) => `${connection}`,
   user: ({ vhost, user }: Subscription) => `${vhost}\0${user}`,
 };

@@ -12,8 +12,9 @@ import { parseToolJson } from '../../machines/broker/rabbitmqctl.ts';
 import { countMessages } from '../../queues/message-counts.ts';
 import { script } from '../../ssh/script.ts';
 import { runAsOwner } from '../../ssh/sudo.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { isApplicationRunning, type LocalClusterView, readLocalView } from '../facts/views.ts';
-import { isOnlyOn, listLiveCopiesOn, type QueueCopies, queueKey } from './queue-copies.ts';
+import { isOnlyOn, listLiveCopiesOn, type QueueCopies } from './queue-copies.ts';
 import { requireAllVhosts } from './queue-survey.ts';
 import type { MemberSurvey } from './survey.ts';
 
@@ -273,16 +274,16 @@ async function withCountsOfSoleCopies(
   leaving: string,
   { node }: Member,
 ): Promise<readonly QueueCopies[]> {
-  const sole = new Set(copies.filter((queue) => isOnlyOn(queue, leaving)).map(queueKey));
+  const sole = new Set(copies.filter((queue) => isOnlyOn(queue, leaving)).map(objectKey));
   if (sole.size === 0) return copies;
   try {
     const counted = await countMessages(node.api, {
       node,
       expected: sole.size,
-      only: (queue) => sole.has(queueKey(queue)),
+      only: (queue) => sole.has(objectKey(queue)),
     });
-    const counts = new Map(counted.map((queue) => [queueKey(queue), queue.messages]));
-    return copies.map((queue) => ({ ...queue, messages: counts.get(queueKey(queue)) }));
+    const counts = new Map(counted.map((queue) => [objectKey(queue), queue.messages]));
+    return copies.map((queue) => ({ ...queue, messages: counts.get(objectKey(queue)) }));
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
     return copies;

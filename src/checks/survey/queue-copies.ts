@@ -21,8 +21,6 @@ export interface QueueCopies {
 export const queueTitle = ({ name, vhost }: Pick<QueueCopies, 'name' | 'vhost'>): string =>
   vhost === '/' ? name : `${name} in ${vhost}`;
 
-export const queueKey = ({ name, vhost }: Pick<Queue, 'name' | 'vhost'>): string => `${vhost}\0${name}`;
-
 /** Returns the queues and streams with a copy on the node, according to `via`. Throws like `listAllCopies`. */
 export const listCopiesOn = async (node: string, via: QueryableMember): Promise<readonly QueueCopies[]> =>
   (await listAllCopies(via)).filter(({ members }) => members.includes(node));

@@ -6,8 +6,8 @@ import { CliError, Interrupted, NotPermitted } from '../../errors.ts';
 import { countMessages } from '../../queues/message-counts.ts';
 import { listQueuesWithPolicies } from '../../queues/queue-policies.ts';
 import { lacksReplicas, listsMirrors, withLiveMirrors, withLiveReplicas } from '../../queues/queue-replicas.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hiddenVhosts, hiddenVhostsReason } from '../facts/missing-data.ts';
-import { queueKey } from './queue-copies.ts';
 
 /**
  * Lists all queues for the checks, and takes from other sources what the statistics lack. Throws API errors, those of
@@ -50,9 +50,9 @@ async function withAllReplicas(
 async function withMirroredCounts(api: ManagementApi, queues: readonly Queue[]): Promise<readonly Queue[]> {
   const lacksCount = ({ slave_nodes: mirrors, messages }: Queue) => Array.isArray(mirrors) && messages === undefined;
   if (!queues.some(lacksCount)) return queues;
-  const counts = new Map((await countMessages(api, {})).map((queue) => [queueKey(queue), queue.messages]));
+  const counts = new Map((await countMessages(api, {})).map((queue) => [objectKey(queue), queue.messages]));
   return queues.map((queue) => {
-    const messages = counts.get(queueKey(queue));
+    const messages = counts.get(objectKey(queue));
     return messages === undefined ? queue : { ...queue, messages };
   });
 }

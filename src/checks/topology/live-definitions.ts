@@ -6,6 +6,7 @@ import { queueItems } from '../../api/queues.ts';
 import { bindingItems, exchangeItems } from '../../api/topology.ts';
 import { collectItems } from '../../async/items.ts';
 import { NotPermitted } from '../../errors.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { gainsFeature } from '../../versions/capabilities.ts';
 import { refusalRules } from '../../versions/refusals/refusals.ts';
 import { entersSpan } from '../../versions/upgrade-path.ts';
@@ -105,8 +106,11 @@ const visiblePolicies = (api: ManagementApi, kind: PolicyKind) =>
 
 /** Returns a function that gives a binding the `source_type` that the table of refusals reads. */
 export function sourceTypeAdder(exchanges: readonly Fields[]): (binding: Fields) => Fields {
-  const types = new Map(exchanges.map(({ vhost, name, type }) => [`${vhost}\0${name}`, type]));
-  return (binding) => ({ ...binding, source_type: types.get(`${binding.vhost}\0${binding.source}`) });
+  const types = new Map(exchanges.map(({ vhost, name, type }) => [objectKey({ vhost, name }), type]));
+  return (binding) => ({
+    ...binding,
+    source_type: types.get(objectKey({ vhost: binding.vhost, name: binding.source })),
+  });
 }
 
 export const bindingName = ({ source, destination, routing_key: key }: Fields): string =>

@@ -9,6 +9,7 @@ import { DataError } from '../../errors.ts';
 import { typeOfQueue } from '../../queues/quorum/convert.ts';
 import { candidatesFor, withDefaults } from '../../queues/quorum/policies.ts';
 import { droppableFeatures } from '../../queues/quorum/settings.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { findRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
 import { changePolicies, listOf, policiesOf } from '../document.ts';
 import { withoutMirroring } from '../mirroring-policies.ts';
@@ -65,11 +66,11 @@ export function correctDefinitions(
   const quorumQueues = new Map(
     listOf(migrated, 'queues')
       .filter((queue) => typeOfQueue(queue) === 'quorum')
-      .map((queue) => [keyOf(queue), { ...asRecord(queue.arguments), 'x-queue-type': 'quorum' }]),
+      .map((queue) => [objectKey(queue), { ...asRecord(queue.arguments), 'x-queue-type': 'quorum' }]),
   );
   const queues = listOf(file, 'queues').map((queue) => {
     if (typeOfQueue(queue) !== 'classic') return queue;
-    const converted = quorumQueues.get(keyOf(queue));
+    const converted = quorumQueues.get(objectKey(queue));
     if (converted !== undefined) return { ...queue, ...('type' in queue && { type: 'quorum' }), arguments: converted };
     if (queueTypes.get(String(queue.vhost)) !== 'quorum') return queue;
     return { ...queue, arguments: { ...asRecord(queue.arguments), 'x-queue-type': 'classic' } };
@@ -82,16 +83,14 @@ export function correctDefinitions(
   });
   const classic = [...queues, ...listOf(migrated, 'queues')].filter((queue) => typeOfQueue(queue) === 'classic');
   const corrected = changePolicies({ ...file, vhosts, queues }, (policies, kind) => {
-    const own = new Set(policies.map(keyOf));
+    const own = new Set(policies.map(objectKey));
     const copies = policiesOf(migrated, kind).filter(
-      (policy) => !own.has(keyOf(policy)) && own.has(keyOf(policy).replace(/-quorum(-\d+)?$/, '')),
+      (policy) => !own.has(objectKey(policy)) && own.has(objectKey(policy).replace(/-quorum(-\d+)?$/, '')),
     );
     return [...policies.flatMap((policy) => acceptedPolicies(policy, policies, classic, targetVersion)), ...copies];
   });
   return Object.fromEntries(Object.keys(file).map((key) => [key, corrected[key]]));
 }
-
-const keyOf = ({ vhost, name }: { readonly vhost?: unknown; readonly name?: unknown }): string => `${vhost}\0${name}`;
 
 /** Converts the virtual hosts that do not have their default type `quorum` yet. The migration itself asks for --drop. */
 function afterMigration(live: Fields, version: string, queueTypes: Correction['queueTypes']): Fields {

@@ -7,6 +7,7 @@ import { changedDefinitions } from '../../checks/topology/changed-definitions.ts
 import { type LiveObject, singular } from '../../checks/topology/live-definitions.ts';
 import { judgeDeclarations } from '../../checks/upgrade/declarations.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { firstVersionWith } from '../../versions/capabilities.ts';
 import { permitKey } from '../../versions/config-settings.ts';
 import type { Refusal } from '../../versions/refusals/refusals.ts';
@@ -58,7 +59,7 @@ function ownFinding(
     : effect === 'uncertain'
       ? 'may fail'
       : 'fails';
-  const clients = members.flatMap((one) => (one.kind === 'queues' && consumers.get(keyOf(one))) || []);
+  const clients = members.flatMap((one) => (one.kind === 'queues' && consumers.get(objectKey(one))) || []);
   return {
     level,
     problem: `${problem}, so declaring these ${consequence}`,
@@ -110,16 +111,16 @@ function deletionAdvice(members: readonly LiveObject[]): readonly string[] {
 
 const toSubject = ({ kind, vhost, name }: LiveObject): Subject => ({ kind: singular[kind], vhost, name });
 
-const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name?: string }) => JSON.stringify([vhost, name]);
-
 /** The server does not record who declared a queue, so its consumers are the best trace. Only the statistics have them. */
 async function consumersOf({ api, hasStatistics }: Facts, objects: readonly LiveObject[]) {
-  const found = new Map(objects.filter(({ kind }) => kind === 'queues').map((queue) => [keyOf(queue), [] as string[]]));
+  const found = new Map(
+    objects.filter(({ kind }) => kind === 'queues').map((queue) => [objectKey(queue), [] as string[]]),
+  );
   if (found.size === 0 || !hasStatistics) return found;
   for await (const consumers of consumerItems(api, undefined, ['queue', 'channel_details'])) {
     for (const { queue = {}, channel_details: channel } of consumers) {
       const { user, peer_host: host } = asRecord(channel);
-      if (user !== undefined) found.get(keyOf(queue))?.push(`${user} from ${host ?? channel?.connection_name}`);
+      if (user !== undefined) found.get(objectKey(queue))?.push(`${user} from ${host ?? channel?.connection_name}`);
     }
   }
   return found;

@@ -11,6 +11,7 @@ import {
 } from '../../definitions/mirroring-policies.ts';
 import { counted } from '../../format/prose.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hasFeature, losesFeature } from '../../versions/capabilities.ts';
 import { type Facts, isProviderPolicy } from './facts.ts';
 import { orPassed } from './report.ts';
@@ -23,10 +24,10 @@ export async function mirroring(facts: Facts): Promise<readonly Verdict[]> {
   if (found.length === 0) return orPassed('mirroring', []);
   // The server never mirrors an exclusive queue.
   const all = found.some(({ staying }) => staying.length > 0) ? await listQueues(api, undefined, ['exclusive']) : [];
-  const exclusive = new Set(all.filter((queue) => queue.exclusive).map(({ vhost, name }) => `${vhost}\0${name}`));
+  const exclusive = new Set(all.filter((queue) => queue.exclusive).map(objectKey));
   const policies = found.map((one) => ({
     ...one,
-    staying: one.staying.filter((name) => !exclusive.has(`${one.vhost}\0${name}`)),
+    staying: one.staying.filter((name) => !exclusive.has(objectKey({ vhost: one.vhost, name }))),
   }));
   return [judge(policies, facts)];
 }
@@ -63,7 +64,7 @@ function judge(policies: readonly MirroringPolicy[], facts: Facts): Verdict {
 /** A queue can match both a policy and an operator policy. */
 function queuesOf(policies: readonly MirroringPolicy[], role: 'convertible' | 'staying') {
   const queues = policies.flatMap(({ vhost, [role]: names }) => names.map((name) => ({ vhost, name })));
-  return [...new Map(queues.map((queue) => [`${queue.vhost}\0${queue.name}`, queue])).values()];
+  return [...new Map(queues.map((queue) => [objectKey(queue), queue])).values()];
 }
 
 const namesOfStaying = (policies: readonly MirroringPolicy[]): string =>

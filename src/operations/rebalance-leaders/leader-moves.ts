@@ -1,5 +1,6 @@
 import type { ManagementApi } from '../../api/management-api.ts';
 import { type listQueueRecords, listQueues, type Queue } from '../../api/queues.ts';
+import { objectKey } from '../../text/object-key.ts';
 
 /** A queue or stream that has replicas, and where they are. */
 export interface QueueWithLeader {
@@ -123,13 +124,11 @@ export function movesBetween(
   before: readonly QueueWithLeader[],
   after: readonly QueueWithLeader[],
 ): readonly LeaderMove[] {
-  const current = new Map(after.map((queue) => [keyOf(queue), queue]));
+  const current = new Map(after.map((queue) => [objectKey(queue), queue]));
   return before.flatMap((queue) => {
-    const to = current.get(keyOf(queue))?.leader;
+    const to = current.get(objectKey(queue))?.leader;
     return queue.leader === undefined || to === undefined || to === queue.leader
       ? []
       : [{ queue, from: queue.leader, to }];
   });
 }
-
-const keyOf = ({ vhost, name }: QueueWithLeader): string => `${vhost}\0${name}`;

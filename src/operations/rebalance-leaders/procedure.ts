@@ -5,7 +5,6 @@ import { hiddenVhosts, hiddenVhostsReason } from '../../checks/facts/missing-dat
 import { askNodeToolOrThrow } from '../../checks/facts/node-queries.ts';
 import { drainedNodes, viewFrom } from '../../checks/facts/views.ts';
 import { findDeadLetterBlocker } from '../../checks/preflight/dead-letters.ts';
-import { queueKey } from '../../checks/survey/queue-copies.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { toolWords } from '../../cluster/tool-words.ts';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.ts';
@@ -16,6 +15,7 @@ import { waitUntil } from '../../runs/engine/wait-until.ts';
 import { readClusterLock } from '../../runs/lock/read-lock.ts';
 import { lockedBy } from '../../runs/lock/run-lock.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import {
   leadersByNode,
@@ -83,8 +83,8 @@ export function runRebalance(input: RebalanceCommandInput): Result {
 
 /** The server decides which leaders move, so each queue of the preview may. Throws CheckFailed. */
 async function assertNoDeadLetterFlow({ cluster, flags, note }: RebalanceCommandInput, { queues }: RebalancePreview) {
-  const movable = new Set(queues.map(queueKey));
-  const found = await findDeadLetterBlocker(cluster, (queue) => movable.has(queueKey(queue)));
+  const movable = new Set(queues.map(objectKey));
+  const found = await findDeadLetterBlocker(cluster, (queue) => movable.has(objectKey(queue)));
   if (found === undefined) return;
   if (flags['allow-dead-letter-loss']) return note(`warning: ${found.problem}`);
   throw new CheckFailed(found.problem, {

@@ -23,6 +23,7 @@ import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
 import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.ts';
 import { verify } from '../../runs/steps/verify.ts';
 import { watchFlows } from '../../runs/steps/watch-flows.ts';
+import { objectKey } from '../../text/object-key.ts';
 
 /** Makes a member leave, or makes its peers forget it if it is down. */
 export const removeNode: Procedure = {
@@ -87,9 +88,7 @@ export const leavingNodePlan = ({ member, listed, copies }: LeavingNode): NodePl
 export function withoutLostQueues(baseline: Baseline, leavingNodes: readonly LeavingNode[]): Baseline {
   const lost = new Set(
     leavingNodes.flatMap(({ member, copies = [] }) =>
-      copies
-        .filter(({ members }) => members.every((name) => name === member.name))
-        .map(({ vhost, name }) => `${vhost}\0${name}`),
+      copies.filter(({ members }) => members.every((name) => name === member.name)).map(objectKey),
     ),
   );
   return { ...baseline, queues: baseline.queues.filter((queue) => !lost.has(queue)) };

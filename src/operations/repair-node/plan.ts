@@ -20,7 +20,6 @@ import {
   isReplicated,
   listLiveCopiesOn,
   type QueueCopies,
-  queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.ts';
 import type { Survey } from '../../checks/survey/survey.ts';
@@ -39,6 +38,7 @@ import { preflight } from '../../runs/planning/preflight.ts';
 import { readBaseline, withBaseline } from '../../runs/planning/with-baseline.ts';
 import { type NodePlan, type Plan, withoutPackages } from '../../runs/records/plan.ts';
 import { commandOnMachine, commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { megabytes } from '../../text/quantities.ts';
 import { quoteWord } from '../../text/quote.ts';
 import { withoutLostQueues } from '../remove-node/procedure.ts';
@@ -112,7 +112,7 @@ export async function planRepair(
     `Its data in ${data.directory} is ${isMoved ? 'moved' : 'copied'} to ${asideText(data.directory)}.`,
     ...(replicas === undefined ? [] : [`Quorum queues and streams that get a replica on it: ${replicas.length}.`]),
   ];
-  const planned = { verdicts, plan: { ...plan, details, ...(replicas && { replicas: replicas.map(queueKey) }) } };
+  const planned = { verdicts, plan: { ...plan, details, ...(replicas && { replicas: replicas.map(objectKey) }) } };
   return withBaseline(planned, baseline, (all) => withoutLostQueues(all, leaving ? [leaving] : []));
 }
 
@@ -144,8 +144,8 @@ async function planRebuild(
   const leftOver = differences.filter(isLeftOver);
   const dead = differences.filter((one) => !isLeftOver(one));
   const coordinator = dead.filter(isStreamCoordinator);
-  const deadKeys = new Set(dead.map(queueKey));
-  const queues = copies.filter((queue) => queue.type === 'quorum' && (isAll || deadKeys.has(queueKey(queue))));
+  const deadKeys = new Set(dead.map(objectKey));
+  const queues = copies.filter((queue) => queue.type === 'quorum' && (isAll || deadKeys.has(objectKey(queue))));
   const verdicts = await preflight(survey, options, {
     reach,
     membership: async () =>
@@ -173,7 +173,7 @@ async function planRebuild(
     ...(leftOver.length > 0 ? [`Replicas of deleted queues that are removed: ${leftOver.length}.`] : []),
     ...(queues.length + leftOver.length > 0 || isAll ? [`The old files go to ${asideText(data.directory)}.`] : []),
   ];
-  const replicas = [...queues.map(queueKey), ...[...coordinator, ...leftOver].map(replicaKey)];
+  const replicas = [...queues.map(objectKey), ...[...coordinator, ...leftOver].map(replicaKey)];
   return withBaseline({ verdicts, plan: { ...plan, details, replicas } }, baseline);
 }
 

@@ -9,13 +9,7 @@ import {
   streamCoordinator,
 } from '../../checks/inventory/ask-node.ts';
 import type { RunFinding } from '../../checks/preflight/verdict.ts';
-import {
-  isOnlyOn,
-  listRecordedCopies,
-  type QueueCopies,
-  queueKey,
-  queueTitle,
-} from '../../checks/survey/queue-copies.ts';
+import { isOnlyOn, listRecordedCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
 import { counted } from '../../format/prose.ts';
 import { askQueues } from '../../queues/ask-queues.ts';
 import { Paused } from '../../runs/engine/engine.ts';
@@ -26,6 +20,7 @@ import { needsNodeForMajority, readLiveCopies } from '../../runs/membership/leav
 import { binaryOf, callInBatches } from '../../runs/steps/broker-calls.ts';
 import { runCtl, runStepTool } from '../../runs/steps/node-tool.ts';
 import { commandToType } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { keepReplicaFiles, readDataContents } from './node-data.ts';
 import type { RepairPlan } from './options.ts';
 
@@ -35,13 +30,13 @@ type Context = NodeContext<RepairPlan>;
 export async function removeAllReplicas(context: Context): Promise<void> {
   const { engine, member, state } = context;
   const planned = new Set(engine.plan.replicas);
-  const others = (await readLiveCopies(context)).filter((one) => one.type === 'quorum' && !planned.has(queueKey(one)));
+  const others = (await readLiveCopies(context)).filter((one) => one.type === 'quorum' && !planned.has(objectKey(one)));
   const stored = others.length === 0 ? [] : (await readDataContents(member)).queues;
   // A queue that was declared while the node was down has no files there.
   const gained = others.filter((queue) =>
     stored.some(
       ({ type, vhost, name }) =>
-        type === 'quorum' && (vhost === undefined || queueKey({ vhost, name }) === queueKey(queue)),
+        type === 'quorum' && (vhost === undefined || objectKey({ vhost, name }) === objectKey(queue)),
     ),
   );
   if (gained.length > 0)
@@ -55,7 +50,7 @@ export async function removeAllReplicas(context: Context): Promise<void> {
 export async function hasRemovedReplicas({ engine, member }: Context): Promise<boolean> {
   const planned = new Set(engine.plan.replicas);
   const queues = await engine.fromPeers(member, listRecordedCopies);
-  return queues.some((queue) => planned.has(queueKey(queue)) && !queue.members.includes(member.name));
+  return queues.some((queue) => planned.has(objectKey(queue)) && !queue.members.includes(member.name));
 }
 
 /** Removes the planned replicas of a stopped node, or those among `only`. Throws Paused if a queue needs its replica. */
@@ -63,7 +58,7 @@ async function removeReplicas(context: Context, only?: ReadonlySet<string>): Pro
   const { engine, member, state } = context;
   assertPlannedCluster(context);
   const poll = async () => {
-    const copies = (await plannedCopies(context)).filter((queue) => only?.has(queueKey(queue)) !== false);
+    const copies = (await plannedCopies(context)).filter((queue) => only?.has(objectKey(queue)) !== false);
     const blocker = rebuildBlockers(copies, member.name, only === undefined).find(
       ({ override }) => override === undefined || !engine.plan.options.overrides.includes(override),
     );
@@ -100,16 +95,16 @@ export async function removeDeadReplicas(context: Context): Promise<void> {
           { node: member.name },
         );
   const dead = replicas.filter((one) => !isLeftOver(one));
-  if (dead.length > 0) await removeReplicas(context, new Set(dead.map(queueKey)));
+  if (dead.length > 0) await removeReplicas(context, new Set(dead.map(objectKey)));
 }
 
 export const isLeftOver = ({ kind }: Difference): boolean => kind === 'left_replica';
 
 /** A left-over replica is planned by its directory, because a queue with its name must not get a new replica. */
 export const replicaKey = (one: Difference): string =>
-  queueKey(isLeftOver(one) ? { vhost: '', name: one.detail } : one);
+  objectKey(isLeftOver(one) ? { vhost: '', name: one.detail } : one);
 
-export const coordinatorKey = queueKey(streamCoordinator);
+export const coordinatorKey = objectKey(streamCoordinator);
 
 const deleteReplica = [
   '(fun(Id) -> try ra:force_delete_server(quorum_queues, {ra_directory:name_of(quorum_queues, Id), node()})',
@@ -157,7 +152,7 @@ end`;
 async function plannedCopies(context: Context): Promise<readonly QueueCopies[]> {
   const planned = new Set(context.engine.plan.replicas);
   const copies = await readLiveCopies(context);
-  return copies.filter((queue) => queue.type === 'quorum' && planned.has(queueKey(queue)));
+  return copies.filter((queue) => queue.type === 'quorum' && planned.has(objectKey(queue)));
 }
 
 /** Names the queues that the other replicas cannot rebuild. Only a node that cannot boot gains by giving one up. */

@@ -1,9 +1,9 @@
-import { decodeQueue } from '../../checks/inventory/ask-node.ts';
 import { groupTitle, withOtherGroups } from '../../checks/inventory/raft-groups.ts';
 import { queueTitle } from '../../checks/survey/queue-copies.ts';
 import { CheckFailed } from '../../errors.ts';
 import type { ToolNode } from '../../queues/ask-queues.ts';
 import { script } from '../../ssh/script.ts';
+import { decodeObjectKey } from '../../text/object-key.ts';
 
 /** `look` changes nothing. The others follow each other in this order; `replicas` may also precede `forget`. */
 export type Stage = 'look' | 'store' | 'forget' | 'replicas';
@@ -46,7 +46,7 @@ export async function runStage(
   const all = (key: string) => [
     ...new Set([...stdout.matchAll(new RegExp(`^${key} (.+)$`, 'gm'))].map(([, value = '']) => value)),
   ];
-  const queues = (key: string) => all(key).map(decodeQueue).map(queueTitle);
+  const queues = (key: string) => all(key).map(decodeObjectKey).map(queueTitle);
   return {
     answering: all('answers'),
     unnamed: all('unnamed'),

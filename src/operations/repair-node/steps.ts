@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { isApplicationRunning } from '../../checks/facts/views.ts';
-import { listAllCopies, queueKey } from '../../checks/survey/queue-copies.ts';
+import { listAllCopies } from '../../checks/survey/queue-copies.ts';
 import { withOwnExport } from '../../cluster/export-fallback.ts';
 import type { NodeState } from '../../cluster/stored-runs/state-name.ts';
 import { diagnoseNode } from '../../diagnosis/diagnose-node.ts';
@@ -20,6 +20,7 @@ import { writeDefinitions } from '../../runs/steps/before-nodes.ts';
 import { assertNoBacklog } from '../../runs/steps/count-backlog.ts';
 import { runStepTool } from '../../runs/steps/node-tool.ts';
 import { noteConsumers } from '../../runs/steps/watch-consumers.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { acceptsLossOfData } from './backlog.ts';
 import {
   hasOwnHistory,
@@ -208,7 +209,7 @@ const joinAgainSteps = joinSteps.filter(({ state }) => state !== 'gate').map((st
 
 const growAgainSteps = growSteps(({ plan }: Engine<RepairPlan>) => {
   const wanted = new Set(plan.replicas);
-  return (queue) => wanted.has(queueKey(queue));
+  return (queue) => wanted.has(objectKey(queue));
 }).map((step) => borrowed(step, readJoinFacts));
 
 const setQuorumDataAside = beforeAside('set-aside', async (context) => {

@@ -13,12 +13,7 @@ import {
   surveyJoiningNodes,
   surveyLeavingNode,
 } from '../../checks/survey/joining-and-leaving.ts';
-import {
-  isReplicated,
-  type MembershipChange,
-  predictFaultTolerance,
-  queueKey,
-} from '../../checks/survey/queue-copies.ts';
+import { isReplicated, type MembershipChange, predictFaultTolerance } from '../../checks/survey/queue-copies.ts';
 import { takeSurvey } from '../../checks/survey/take-survey.ts';
 import { planParameter } from '../../cluster/stored-runs/lock-record.ts';
 import { type RunOptions, replacedNode } from '../../cluster/stored-runs/run-options.ts';
@@ -52,6 +47,7 @@ import { mendAfterRemoval } from '../../runs/steps/mend-old-queues.ts';
 import { verify } from '../../runs/steps/verify.ts';
 import { watchFlows } from '../../runs/steps/watch-flows.ts';
 import { commandToType } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { joiningNodePlan, joinProgress } from '../add-node/procedure.ts';
 import { leavingNodePlan, withoutLostQueues } from '../remove-node/procedure.ts';
 
@@ -63,7 +59,7 @@ export interface ReplacementPlan extends Plan {
 /** Selects the queues with a replica on the leaving node, and the streams that had one when the run was planned. */
 function replicasToMove({ plan }: Engine<ReplacementPlan>): ReplicaFilter {
   const streams = new Set(plan.streams);
-  return (queue) => queue.members.includes(replacedNode(plan.options) ?? '') || streams.has(queueKey(queue));
+  return (queue) => queue.members.includes(replacedNode(plan.options) ?? '') || streams.has(objectKey(queue));
 }
 
 /** The new node joins and gets replicas of the leaving node's queues. */
@@ -141,7 +137,7 @@ export const replaceNode: Procedure = {
       nodes,
       members: names,
       afterwards: predictFaultTolerance(survey, change),
-      streams: (leavingNode.copies ?? []).filter(({ type }) => type === 'stream').map(queueKey),
+      streams: (leavingNode.copies ?? []).filter(({ type }) => type === 'stream').map(objectKey),
     };
     return withBaseline({ plan, verdicts }, baseline, (all) =>
       withoutLostQueues(all, [withUnmovableCopies(leavingNode)]),

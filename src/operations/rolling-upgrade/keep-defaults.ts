@@ -26,6 +26,7 @@ import type { PlanResult } from '../../runs/engine/procedure.ts';
 import type { AddedFile, AddedPolicy } from '../../runs/records/plan.ts';
 import { writingFile } from '../../system/file-error.ts';
 import { settingFileName } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { gainsFeature, hasFeature } from '../../versions/capabilities.ts';
 import { pluginsOf } from '../../versions/config-rules.ts';
 import { settingsOf } from '../../versions/config-settings.ts';
@@ -132,10 +133,10 @@ export async function keepDefaults(engine: Engine): Promise<void> {
       if (member) await addSettingsFile(member, path, lines, timeout);
     });
     const present = policies.length === 0 ? [] : await listPolicies(cluster.api, undefined, 'operator-policies');
-    const taken = new Set(present.map(({ vhost, name }) => `${vhost}\0${name}`));
+    const taken = new Set(present.map(objectKey));
     // The virtual host may have been deleted since the plan.
     await mapSideBySide(
-      policies.filter(({ vhost, name }) => !taken.has(`${vhost}\0${name}`)),
+      policies.filter((one) => !taken.has(objectKey(one))),
       ({ vhost, name, ...policy }) => isFound(putPolicy(cluster.api, vhost, name, policy, 'operator-policies')),
     );
     const added = [

@@ -34,6 +34,7 @@ import { fullName } from '../../runs/reach/open-run-nodes.ts';
 import { reachThroughAnyMember } from '../../runs/reach/reach-cluster.ts';
 import { openRunsOf, stateDirectory } from '../../runs/records/journal.ts';
 import { commandToType } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { announceConsumers } from './cancelled-consumers.ts';
 import { assertNoBacklog, assertStopIsSafe } from './stop-checks.ts';
 
@@ -201,12 +202,8 @@ async function assertNotQuorumCritical(member: Member, probe: BrokerProbe): Prom
   if (reported.length === 0) return;
   // RabbitMQ also names the queues whose replica on this very node is dead. The stop takes nothing from them.
   const differences = (await listRepairable(member.node).catch(asUnknown)) ?? [];
-  const dead = new Set(
-    differences
-      .filter(({ kind, isEmpty }) => kind === 'dead' && !isEmpty)
-      .map(({ vhost, name }) => `${vhost}\0${name}`),
-  );
-  const critical = reported.filter(({ vhost, name }) => !dead.has(`${vhost}\0${name}`));
+  const dead = new Set(differences.filter(({ kind, isEmpty }) => kind === 'dead' && !isEmpty).map(objectKey));
+  const critical = reported.filter((one) => !dead.has(objectKey(one)));
   if (critical.length === 0) return;
   const names = joinNames(critical.map(({ vhost, name }) => queueName(vhost, name)));
   throw new CheckFailed(`these queues would be unavailable without ${member.name}: ${names}`, {

@@ -26,6 +26,7 @@ import { replacedQueues } from '../../runs/migration/plan/targets.ts';
 import { planRun } from '../../runs/migration/run-plan.ts';
 import type { MigrationStep, PoliciesStep, WayStep } from '../../runs/records/way.ts';
 import { commandToType } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { migrationOptions, withVersion } from './part-options.ts';
 import { planRelaxedCheck } from './relaxed-check.ts';
 
@@ -51,9 +52,11 @@ export async function planMirroredQueues(
     from === undefined
       ? []
       : await findMirroringPolicies(cluster.api, from, undefined, options.keepClassic, conversion);
-  const queues = new Set(policies.flatMap(({ vhost, convertible }) => convertible.map((name) => `${vhost}\0${name}`)));
+  const queues = new Set(
+    policies.flatMap(({ vhost, convertible }) => convertible.map((name) => objectKey({ vhost, name }))),
+  );
   const covers: ObjectFilter = (kind, { vhost, name, definition }) =>
-    kind === 'queues' ? queues.has(`${vhost}\0${name}`) : 'ha-mode' in asRecord(definition);
+    kind === 'queues' ? queues.has(objectKey({ vhost, name })) : 'ha-mode' in asRecord(definition);
   const withoutSteps = (...verdicts: readonly Verdict[]) => ({ steps: [], verdicts, covers });
   if (from === undefined) {
     const problem = '--migrate-queues has no effect: this upgrade path has no hop from 3.x to 4.x';
@@ -92,10 +95,10 @@ export async function planMirroredQueues(
   const migrations = planned.filter(({ step }) => vhosts.has(step.vhost));
   const found = planned.flatMap(({ verdicts }) => verdicts);
   const offered = found.flatMap(({ rule, objects = [] }) => (rule === 'consumed-expiring' ? objects : []));
-  const isOffered = new Set(offered.map(({ vhost, name }) => `${vhost}\0${name}`));
+  const isOffered = new Set(offered.map(objectKey));
   const lacks = policies.map((one) => ({
     ...one,
-    lacking: one.lacking.filter(({ name }) => !isOffered.has(`${one.vhost}\0${name}`)),
+    lacking: one.lacking.filter(({ name }) => !isOffered.has(objectKey({ vhost: one.vhost, name }))),
   }));
   const known = conversion.vhostQueueTypes ? (await listVhosts(cluster.api)).map(({ name = '' }) => name) : [];
   const plugin: WayStep = { state: 'shovel-plugin', from, details: [] };

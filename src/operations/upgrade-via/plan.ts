@@ -16,7 +16,6 @@ import { withoutSsh } from '../../checks/preflight/reach.ts';
 import { config, ramNodes } from '../../checks/preflight/settings.ts';
 import { answeringMembers, type Check, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
 import { packages, path } from '../../checks/preflight/versions.ts';
-import { queueKey } from '../../checks/survey/queue-copies.ts';
 import { readSettingsFile } from '../../checks/survey/settings-file.ts';
 import { runningVersions, type Survey, sourceVersion, targetVersion } from '../../checks/survey/survey.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -32,6 +31,7 @@ import { applyOverrides, preflight } from '../../runs/planning/preflight.ts';
 import { changesText } from '../../runs/progress/words.ts';
 import { nothingToDo } from '../../runs/records/plan.ts';
 import type { FlagsStep, Hop } from '../../runs/records/way.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hasFeature, losesFeature } from '../../versions/capabilities.ts';
 import { hasKhepri } from '../../versions/khepri.ts';
 import { flagsRequiredBefore } from '../../versions/version-requirements.ts';
@@ -184,9 +184,9 @@ const withoutMirrors = (today: Survey, converts: ObjectFilter): Survey => ({
 
 /** The same for the count of backlogs. */
 function afterMirroring({ queues = [] }: Survey, converts: ObjectFilter) {
-  const converted = new Set(queues.filter((queue) => converts('queues', queue)).map(queueKey));
+  const converted = new Set(queues.filter((queue) => converts('queues', queue)).map(objectKey));
   return (queue: ExposedQueue) =>
-    converted.has(queueKey(queue)) ? undefined : { ...queue, mirrors: 0, synchronised: 0 };
+    converted.has(objectKey(queue)) ? undefined : { ...queue, mirrors: 0, synchronised: 0 };
 }
 
 const needsKhepri = (version: string): boolean => hasFeature(version, 'khepri_only');

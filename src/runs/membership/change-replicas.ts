@@ -1,7 +1,8 @@
 import { addMember, deleteMember } from '../../api/queues.ts';
 import { runningVersion } from '../../checks/facts/node-queries.ts';
-import { type QueueCopies, queueKey, queueTitle } from '../../checks/survey/queue-copies.ts';
+import { type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
 import { CliError, Interrupted, Locked } from '../../errors.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { changeEach } from '../engine/change-each.ts';
 import { assertNotNeeded, type NodeContext } from '../engine/node-turn.ts';
 import { atomOf, binaryOf, callInBatches } from '../steps/broker-calls.ts';
@@ -106,7 +107,7 @@ export function successTracker(): (
   return (tried, failures) => {
     const before = changed.size;
     const failed = new Set(failures.map(({ queue }) => queue));
-    for (const queue of tried) if (!failed.has(queue)) changed.add(queueKey(queue));
+    for (const queue of tried) if (!failed.has(queue)) changed.add(objectKey(queue));
     return changed.size > before;
   };
 }

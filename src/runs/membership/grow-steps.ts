@@ -8,7 +8,6 @@ import {
   listLiveReplicasOn,
   listRecordedCopies,
   type QueueCopies,
-  queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.ts';
 import type { Member, QueryableMember } from '../../cluster/stored-runs/member.ts';
@@ -17,6 +16,7 @@ import { toolWords } from '../../cluster/tool-words.ts';
 import { counted } from '../../format/prose.ts';
 import { parseToolJson } from '../../machines/broker/rabbitmqctl.ts';
 import { commandToType, lines } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { NodeContext, Step } from '../engine/node-turn.ts';
 import type { Poll, PollAnswer, Remaining } from '../engine/wait-until.ts';
@@ -68,7 +68,7 @@ async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise
   // Streams whose outdated replica was deleted still need a new one; those that cannot grow are skipped.
   const overruled = new Map<string, boolean>();
   await engine.lock.check();
-  const read = () => readReplicas(context, (queue) => overruled.get(queueKey(queue)) ?? wanted(queue));
+  const read = () => readReplicas(context, (queue) => overruled.get(objectKey(queue)) ?? wanted(queue));
   const poll: Poll = async (progressed) => {
     const { missing, recorded } = await read();
     if (missing.length === 0) return confirmOrCorrect(context, recorded);
@@ -76,7 +76,7 @@ async function addReplicas(context: NodeContext, wanted: ReplicaFilter): Promise
     if (hasNewSuccess(missing, failures)) progressed();
     lastError = failures[0]?.message ?? lastError;
     const { deleted = [], stuck = [] } = await deleteStaleReplicas(context, failures);
-    for (const stream of [...deleted, ...stuck]) overruled.set(queueKey(stream), deleted.includes(stream));
+    for (const stream of [...deleted, ...stuck]) overruled.set(objectKey(stream), deleted.includes(stream));
     const left = (await read()).missing.length;
     return left === 0 || `${counted(left, 'replica')} to add${lastError === '' ? '' : `: ${lastError}`}`;
   };
@@ -216,12 +216,12 @@ async function deleteStaleReplicas(
   const old = nodes.find(({ name }) => name === replacedNode(options));
   if (old === undefined) return {};
   const refused = new Set(
-    failures.filter(({ message }) => message.includes('out_of_sync_replica')).map(({ queue }) => queueKey(queue)),
+    failures.filter(({ message }) => message.includes('out_of_sync_replica')).map(({ queue }) => objectKey(queue)),
   );
   if (refused.size === 0) return {};
   const oldContext = leavingNodeContext(engine, old, 'grow');
   const copies = await readLiveCopies(oldContext);
-  const blocked = copies.filter((queue) => refused.has(queueKey(queue)) && !needsNodeForMajority(queue, old.name));
+  const blocked = copies.filter((queue) => refused.has(objectKey(queue)) && !needsNodeForMajority(queue, old.name));
   if (blocked.length === 0) return {};
   if ((await askEveryMember(oldContext)).runs) return {};
   await engine.lock.check();

@@ -9,7 +9,6 @@ import {
   listLiveReplicasOn,
   majorityOf,
   type QueueCopies,
-  queueKey,
   queueTitle,
 } from '../../checks/survey/queue-copies.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
@@ -18,6 +17,7 @@ import type { StateName } from '../../cluster/stored-runs/state-name.ts';
 import { CheckFailed, TimedOut } from '../../errors.ts';
 import { counted } from '../../format/prose.ts';
 import { commandToType } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { isAccepted } from '../engine/consent.ts';
 import { maySkipNode, Paused } from '../engine/engine.ts';
 import { runJob } from '../engine/job.ts';
@@ -150,11 +150,11 @@ async function measureOtherReplicas(
   const running = copies.filter((queue) => queue.online.includes(member.name));
   const lags = await Promise.all(
     [...engine.members, ...engine.outsiders].map(async (other) => {
-      const shared = new Set(running.filter(({ online }) => online.includes(other.name)).map(queueKey));
+      const shared = new Set(running.filter(({ online }) => online.includes(other.name)).map(objectKey));
       if (other === member || shared.size === 0) return undefined;
       const wait =
         waits.get(other) ??
-        new LagWait(context, new LagTracker(other.node, (replica) => shared.has(queueKey(replica))));
+        new LagWait(context, new LagTracker(other.node, (replica) => shared.has(objectKey(replica))));
       waits.set(other, wait);
       return wait.poll(progressed, shared.size);
     }),

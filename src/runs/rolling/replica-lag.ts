@@ -1,6 +1,7 @@
 import { CheckFailed } from '../../errors.ts';
 import type { ToolNode } from '../../queues/ask-queues.ts';
 import { script } from '../../ssh/script.ts';
+import { decodeObjectKey } from '../../text/object-key.ts';
 
 /** A replica that is not known to have its leader's position. Positions count log entries. */
 export interface LaggingReplica {
@@ -49,11 +50,8 @@ export const replicaQuestion = (): string =>
 export function comparisonIn(stdout: string): ReplicaComparison {
   const lines = [...stdout.matchAll(/^behind (\S+) (\S+) (\S+) (\S+)$/gm)];
   const lagging = lines.map(([, module, key = '', position, target]): LaggingReplica => {
-    const [vhost = '', name = ''] = Buffer.from(key, 'base64')
-      .toString()
-      .split(/\0(.*)/s);
     const type = module === 'rabbit_stream_queue' ? 'stream' : 'quorum';
-    return { key, vhost, name, type, position: positionOf(position), target: positionOf(target) };
+    return { key, ...decodeObjectKey(key), type, position: positionOf(position), target: positionOf(target) };
   });
   return { lagging, isSynchronised: /^initial_sync_done$/m.test(stdout) };
 }

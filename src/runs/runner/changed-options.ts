@@ -2,6 +2,7 @@ import { withoutQueues } from '../../checks/survey/baseline.ts';
 import type { Override, RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { lines } from '../../text/advice.ts';
 import { andMore } from '../../text/first-few.ts';
+import { objectKey } from '../../text/object-key.ts';
 import type { Consent } from '../engine/consent.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { OperationSpec } from '../engine/operation-spec.ts';
@@ -53,7 +54,7 @@ export function withChangedOptions(stored: Plan, events: readonly RunEvent[], ch
   // What an earlier `resume` allowed for one hop must not cover the later ones. The run of that hop has kept it.
   const overrides = plan.way?.overrides ?? [...options.overrides, ...journaled];
   const accepted = events.flatMap((event) => (event.event === 'override' ? (event.queues ?? []) : []));
-  const gone = accepted.map(({ vhost, name }) => `${vhost}\0${name}`);
+  const gone = accepted.map(objectKey);
   const earlier = plan.way
     ? []
     : [plan.accepted, ...events.map((one) => (one.event === 'override' ? one.findings : []))];

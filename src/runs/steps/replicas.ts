@@ -5,6 +5,7 @@ import { listSyncingQueues, mirrorCritical } from '../../checks/queue-health/mir
 import { type CriticalQueue, findUnderReplicated, quorumCritical } from '../../checks/queue-health/quorum.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
 import { commandToType } from '../../text/advice.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { isLifted } from '../engine/consent.ts';
 import { hasReachedPhase } from '../engine/node-facts.ts';
@@ -102,14 +103,15 @@ export function mirrorSynchroniser(
     if (behind.length === 0) return true;
     const syncingKeys = await listSyncingQueues(member);
     const isSyncing = (queue: CriticalQueue) =>
-      syncingKeys.has(keyOf(queue)) || engine.clock.now() - (startedAt.get(keyOf(queue)) ?? 0) < queueStateLagMs;
+      syncingKeys.has(objectKey(queue)) ||
+      engine.clock.now() - (startedAt.get(objectKey(queue)) ?? 0) < queueStateLagMs;
     const waiting = behind.filter((queue) => !isSyncing(queue));
-    const next = waiting.filter((queue) => !startedAt.has(keyOf(queue)));
+    const next = waiting.filter((queue) => !startedAt.has(objectKey(queue)));
     const room = Math.max(0, maxParallelSyncs - (behind.length - waiting.length));
     const toSync = engine.plan.options.syncMirrors === true ? next.slice(0, room) : [];
     if (toSync.length > 0) await engine.lock.check();
     for (const queue of toSync) {
-      startedAt.set(keyOf(queue), engine.clock.now());
+      startedAt.set(objectKey(queue), engine.clock.now());
       context.note(`synchronising the mirrors of ${namesOf([queue])}`);
       await synchroniseQueue(member.node.api, queue.vhost, queue.name);
     }
@@ -121,8 +123,6 @@ export function mirrorSynchroniser(
     return { reason, left: behind.length, unit: 'mirrors' };
   };
 }
-
-const keyOf = ({ vhost, name }: CriticalQueue): string => `${vhost}\0${name}`;
 
 const namesOf = (queues: readonly CriticalQueue[]): string =>
   joinNames(queues.map(({ vhost, name }) => queueName(vhost, name)));

@@ -12,6 +12,7 @@ import { asUnknown, type ErrorFacts, Interrupted, TimedOut } from '../../errors.
 import { counted } from '../../format/prose.ts';
 import { isLinkQueue } from '../../queues/link-queues.ts';
 import { commandToType } from '../../text/advice.ts';
+import { parseObjectKey } from '../../text/object-key.ts';
 import { isAccepted } from '../engine/consent.ts';
 import { type Engine, Paused } from '../engine/engine.ts';
 import { waitUntil } from '../engine/wait-until.ts';
@@ -111,7 +112,7 @@ const consentTo = (missing: readonly string[]) => ({
 });
 
 function queueOf(identity: string) {
-  const [vhost = '', name = ''] = identity.split('\0');
+  const { vhost, name } = parseObjectKey(identity);
   return { vhost, name };
 }
 
@@ -197,7 +198,7 @@ function idleNodeWarnings(before: Baseline, after: Baseline): readonly Verdict[]
 }
 
 function nameOf(identity: string): string {
-  const [vhost, name] = identity.split('\0');
+  const { vhost, name } = parseObjectKey(identity);
   return queueName(vhost, name);
 }
 

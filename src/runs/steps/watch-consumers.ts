@@ -16,6 +16,7 @@ import {
 import type { Member } from '../../cluster/stored-runs/member.ts';
 import { asUnknown } from '../../errors.ts';
 import { andMore } from '../../text/first-few.ts';
+import { objectKey } from '../../text/object-key.ts';
 import { isAccepted } from '../engine/consent.ts';
 import { type Engine, Paused, runClusterState } from '../engine/engine.ts';
 import type { NodeContext } from '../engine/node-turn.ts';
@@ -110,12 +111,10 @@ export async function watchConsumers(engine: Engine, node?: string): Promise<voi
 }
 
 async function lostText({ cluster }: Engine, lost: readonly ExposedConsumer[]): Promise<string> {
-  const queues = new Set(
-    (await listQueueRecords(cluster.api, undefined, [])).map(({ vhost, name }) => `${vhost}\0${name}`),
-  );
+  const queues = new Set((await listQueueRecords(cluster.api, undefined, [])).map(objectKey));
   const lines = new Set(
     lost.map((one) => {
-      const state = queues.has(`${one.vhost}\0${one.queue}`)
+      const state = queues.has(objectKey({ vhost: one.vhost, name: one.queue }))
         ? 'has no consumer'
         : 'no longer exists, and messages for it are dropped';
       return `  ${clientText(one)}: queue ${queueName(one.vhost, one.queue)} ${state}`;

@@ -1,6 +1,7 @@
 import { printJson } from '../../api/json.ts';
 import { asRecord } from '../../api/shapes.ts';
 import { script } from '../../ssh/script.ts';
+import { objectKey } from '../../text/object-key.ts';
 
 /** A line of the agent's report. */
 export type AgentEvent =
@@ -75,7 +76,9 @@ export function definitionSteps(definitions: Definition): readonly DefinitionSte
   const queueTypes = new Map(
     objectsOf('vhosts').map((one) => [one.name, one.default_queue_type ?? asRecord(one.metadata).default_queue_type]),
   );
-  const exchangeTypes = new Map(objectsOf('exchanges').map(({ vhost, name, type }) => [`${vhost}\0${name}`, type]));
+  const exchangeTypes = new Map(
+    objectsOf('exchanges').map(({ vhost, name, type }) => [objectKey({ vhost, name }), type]),
+  );
   const isLimit = ({ component }: Definition) => component === 'vhost-limits';
   const first = ['users', 'vhosts', 'permissions', 'topic_permissions', 'global_parameters', 'exchanges'] as const;
   return [
@@ -85,7 +88,7 @@ export function definitionSteps(definitions: Definition): readonly DefinitionSte
     declared('queues', ({ vhost }) => queueTypes.get(vhost)),
     imported('queues'),
     imported('bindings'),
-    declared('bindings', ({ vhost, source }) => exchangeTypes.get(`${vhost}\0${source}`) ?? source),
+    declared('bindings', ({ vhost, source }) => exchangeTypes.get(objectKey({ vhost, name: source })) ?? source),
     imported('parameters', (parameter) => !isLimit(parameter)),
     imported('parameters', isLimit),
   ].filter(({ groups }) => groups.length > 0);
