@@ -120,18 +120,14 @@ async function findReach({ vhost, target, allowsOverflow }: LoadRequest, cluster
 async function openForLoad({ cluster: { api }, note }: LoadContext, vhost: string, queue: string): Promise<string> {
   const exchange = await openEntrance(api, vhost, queue).catch((refusal: unknown) => {
     if (!(refusal instanceof AccessRefused)) throw refusal;
-    // Earlier versions asked for permissions for this prefix.
-    return openEntrance(api, vhost, queue, entranceOf(queue, 'rabbitctl-load.')).catch((error: unknown) => {
-      if (!(error instanceof AccessRefused)) throw error;
-      throw new AccessRefused(refusal.message, {
-        hint: `Keeping the routing keys needs all permissions for exchange ${entranceOf(queue)}, and write for the queue.\nWith the queue's name as --routing-key, messages without a CC header need only write for amq.default.`,
-        username: refusal.username,
-        cause: refusal,
-      });
+    throw new AccessRefused(refusal.message, {
+      hint: `Keeping the routing keys needs all permissions for exchange ${entranceOf(queue)}, and write for the queue.\nWith the queue's name as --routing-key, messages without a CC header need only write for amq.default.`,
+      username: refusal.username,
+      cause: refusal,
     });
   });
   const permissions = await visiblePermissions(api, vhost);
-  for (const { problem, advice } of refusedRetries(permissions ?? [], vhost, [queue], () => exchange))
+  for (const { problem, advice } of refusedRetries(permissions ?? [], vhost, [queue]))
     note(`Warning: ${problem}\n${advice}`);
   if (permissions === undefined)
     note(

@@ -31,7 +31,6 @@ export default class DeleteBinding extends BaseCommand<typeof DeleteBinding> {
     'Messages that only this binding routed are dropped from then on, or go to the alternate exchange. Queues keep the messages that they have. --dry-run lists what would be deleted, and `declare_binding` adds a binding again.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override risky = true;
-  static override dryRunAnswersOk = true;
   static override readonly formatter = 'table';
   static override showsDryRun = true;
   static override flags = {

@@ -18,7 +18,6 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
     'Clients that still publish to it get an error that closes their channel, and messages that are dead-lettered to it can be lost. Queues keep their messages. To undo this, declare the exchange and each binding again; `list_bindings` shows them. --dry-run lists what would be deleted.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override risky = true;
-  static override dryRunAnswersOk = true;
   static override readonly formatter = 'table';
   static override showsDryRun = true;
   static override args = { name: naming('exchange', optional(text('name of the exchange'))) };

@@ -31,13 +31,11 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   static override flags = {
     vhost,
     to: option('existing queue that gets every message, with its routing key unchanged'),
-    queue: option('alias of --to'),
     exchange: option('exchange that routes the messages, instead of --to'),
     'routing-key': option('replaces the routing key of every message'),
     'from-line': parsedOption('skip the lines before this one, to continue after a failure', parsePositiveInteger),
     'allow-inexact': flag('also load lines that have the key "inexact", with the properties that they show'),
     'allow-message-loss': flag('go on when a queue is full and drops its oldest messages'),
-    'allow-overflow': flag('alias of --allow-message-loss'),
     'amqp-url': amqpUrl,
   };
   static override examples = [
@@ -46,15 +44,15 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   ];
 
   override validate(): void {
-    const { to, queue, exchange, 'routing-key': key = '' } = this.flags;
-    if ([to, queue, exchange].filter((target) => target !== undefined).length !== 1)
+    const { to, exchange, 'routing-key': key = '' } = this.flags;
+    if ((to === undefined) === (exchange === undefined))
       throw new UsageError('name the target with either --to or --exchange');
     if (Buffer.byteLength(key) > 255) throw new UsageError('--routing-key takes at most 255 bytes');
   }
 
   async run(): Promise<Result> {
     const { args, flags, settings, outputFormat, stdin } = this.context;
-    const { vhost, queue = flags.to, exchange = '' } = flags;
+    const { vhost, to: queue, exchange = '' } = flags;
     const file = args.file === '-' ? undefined : args.file;
     const { loadMessages } = await import('../amqp/load.ts');
     const handle = file === undefined ? undefined : await readingFile(file, () => open(file));
@@ -67,7 +65,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
         input: handle?.createReadStream() ?? stdin(),
         fromLine: flags['from-line'] ?? 1,
         allowsInexact: flags['allow-inexact'],
-        allowsOverflow: flags['allow-message-loss'] || flags['allow-overflow'],
+        allowsOverflow: flags['allow-message-loss'],
         amqpUrl: flags['amqp-url'],
         timeout: timeoutInMs(settings.timeout.value),
         resumeAt: (line, filter) => this.#resumeAt(file, line, filter),
@@ -85,12 +83,10 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     const command = commandToType('load-messages', file === undefined || filter ? [] : [file], {
       vhost: flags.vhost,
       to: flags.to,
-      queue: flags.queue,
       exchange: flags.exchange,
       'routing-key': flags['routing-key'],
       'allow-inexact': flags['allow-inexact'] || filter !== undefined,
       'allow-message-loss': flags['allow-message-loss'],
-      'allow-overflow': flags['allow-overflow'],
       'amqp-url': flags['amqp-url'],
       'from-line': filter ? undefined : String(line),
     });

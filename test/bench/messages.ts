@@ -32,13 +32,13 @@ try {
   // Each step fills or empties the queue for the next one.
   await step('bare publisher', count, bare('publish'), count);
   await step('dump-messages --remove', count, ours('dump-messages q --remove --file @dump'), 0);
-  await step('load-messages', count, ours('load-messages @dump --queue q'), count);
+  await step('load-messages', count, ours('load-messages @dump --to q'), count);
   await step('bare consumer', count, bare('consume'), 0);
   if (statSync(scene.file('bare')).size !== count * Number(size)) throw new Error('the bodies have changed');
   if (times > 0) {
     const lines = readFileSync(scene.file('dump'));
     for (let copy = 0; copy < times; copy++) appendFileSync(scene.file('long'), lines);
-    await step('load-messages', count * times, ours('load-messages @long --queue q'), count * times);
+    await step('load-messages', count * times, ours('load-messages @long --to q'), count * times);
     await step('dump-messages --remove', count * times, ours('dump-messages q --remove --file @long-dump'), 0);
   }
 } finally {

@@ -24,7 +24,7 @@ describe('--dry-run', () => {
     ['move-messages run plan --to c', 'move-messages plan --to c plan'],
     ['replace-node rabbit@a rabbit@b', 'replace-node plan rabbit@a rabbit@b'],
     ['rebalance-leaders', 'rebalance-leaders plan'],
-    ['migrate-queues run --progress full --allow-missing-messages', 'migrate-queues plan --vhost /'],
+    ['migrate-queues run --progress full --allow-message-loss', 'migrate-queues plan --vhost /'],
     ['migrate-queues run -p shop --into new', 'migrate-queues plan --vhost shop --into new'],
     ['migrate-queues resume --take-over', 'migrate-queues status'],
   ])('%s says that it checked nothing, and advises a valid command', async (line, advised) => {

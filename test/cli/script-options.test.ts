@@ -206,9 +206,9 @@ it.each(['delete_exchange e', 'delete_binding --source e --destination q'])(
   },
 );
 
-it('a dry run of a deletion keeps its answer for --json, and has none for --output', async () => {
+it('a dry run of a deletion does not answer "ok"', async () => {
   const answers = { 'GET exchanges/shop/e': { name: 'e' } };
   const line = 'delete_exchange e -p shop --dry-run';
-  expect((await overHttp(answers, `${line} --json`)).stdout).toContain('"result":"ok"');
+  expect(await overHttp(answers, `${line} --json`)).toMatchObject({ code: 0, stdout: '' });
   expect(await overHttp(answers, `${line} -o json`)).toMatchObject({ code: 0, stdout: '' });
 });

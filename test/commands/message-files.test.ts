@@ -13,6 +13,6 @@ it.each([
   expect(await run(['dump-messages', 'q', ...options.split(' ')])).toMatchObject(refusal(problem));
 });
 
-it.each(['file', '--queue q --exchange e', '--to q --queue r'])('load-messages %s needs one target', async (words) => {
+it.each(['file', '--to q --exchange e'])('load-messages %s needs one target', async (words) => {
   expect(await run(['load-messages', ...words.split(' ')])).toMatchObject(refusal('either --to or --exchange'));
 });

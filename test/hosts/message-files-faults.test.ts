@@ -51,7 +51,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
   /** Starts `load-messages`, and waits until it has loaded the first 1,000 lines of its open stdin. */
   async function runningLoad(queue: string, type: string, more = '') {
     await scene.declare(queue, type);
-    const load = start(`load-messages --queue ${queue}${more}`);
+    const load = start(`load-messages --to ${queue}${more}`);
     load.child.stdin.write(linesOf(upTo(1000)));
     await scene.awaitCount(queue, 1000);
     return load;
@@ -78,7 +78,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     await new Promise((resolve) => load.child.stdin.write(linesOf(upTo(lineCount).slice(1000)), resolve));
     load.child.kill('SIGKILL');
     await load.code;
-    expect(await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(lineCount)))).toMatchObject({ code: 0 });
+    expect(await scene.run(`load-messages --to ${queue}`, linesOf(upTo(lineCount)))).toMatchObject({ code: 0 });
     expect(new Set(await scene.drain(queue)).size).toBe(lineCount);
   });
 
@@ -136,7 +136,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     await scene.ask('PUT', 'policies/V/full', { pattern: `^${queue}$`, definition });
     await scene.declare(queue, type);
     // A quorum queue refuses late, so the input is much longer than the limit.
-    const { code, stderr } = await scene.run(`load-messages --queue ${queue}`, linesOf(upTo(lineCount)));
+    const { code, stderr } = await scene.run(`load-messages --to ${queue}`, linesOf(upTo(lineCount)));
     expect([code, stderr]).toEqual([69, expect.stringMatching(says)]);
     await scene.ask('DELETE', 'policies/V/full');
     await until('the limit to end', async () => {
@@ -187,7 +187,7 @@ withLab('trixie', 'faults during dump-messages and load-messages lose no message
     for (const [index, [operator, way, seen]] of ways.entries()) {
       const dump = start(`dump-messages far --remove --file @far${index} ${way}`, operator);
       expect(await dump.code, dump.stderr).toBe(0);
-      const load = start(`load-messages --queue far ${way}`, operator);
+      const load = start(`load-messages --to far ${way}`, operator);
       load.child.stdin.write(readFileSync(scene.file(`far${index}`)));
       await scene.awaitCount('far', 300);
       await until(`the broker to list the connection of ${way}`, async () => {

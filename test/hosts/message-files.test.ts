@@ -40,17 +40,16 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
     expect(JSON.parse(dumped.stdout)).toMatchObject({ queue: type, written: 5, removed: 5, inexact: 0 });
     expect([await scene.count(type), statSync(scene.file(type)).mode & 0o777]).toEqual([0, 0o600]);
     const loaded = await scene.operator.shell(
-      `jq -c . ${scene.file(type)} | "$@" load-messages -p '${scene.vhost}' --queue ${type}`,
+      `jq -c . ${scene.file(type)} | "$@" load-messages -p '${scene.vhost}' --to ${type}`,
     );
     expect(loaded).toEqual({ code: 0, stdout: `Loaded 5 messages into queue "${type}".\n`, stderr: '' });
     expect(await scene.otherClient('take', type, '5')).toEqual(sent);
     expect(await scene.count('bystander')).toBe(0);
-    expect(JSON.stringify(await scene.ask('GET', 'exchanges/V'))).not.toContain('rabbitctl-load');
   });
 
   test('a stream gives what it gives to any consumer, from any offset', async () => {
     await Promise.all([scene.declare('stream', 'stream'), scene.declare('copy', 'classic')]);
-    await done('load-messages --queue stream', linesOf(upTo(2)));
+    await done('load-messages --to stream', linesOf(upTo(2)));
     await scene.otherClient('samples', 'stream', 'stream');
     // The dump reads the replica on the second node, which may still be starting.
     await until('the replicas to have all messages', async () => {
@@ -60,7 +59,7 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
     });
     const { stdout } = await done('dump-messages stream --offset 1');
     expect(stdout.match(/"offset":\d+/g)).toEqual(upTo(6).map((index) => `"offset":${index + 1}`));
-    await done('load-messages --queue copy', stdout);
+    await done('load-messages --to copy', stdout);
     const original = await scene.otherClient('take', 'stream', '7', 'stream');
     expect(await scene.otherClient('take', 'copy', '6')).toEqual(original.slice(1));
   });
@@ -73,19 +72,15 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
     expect([await scene.count('odd'), existsSync(scene.file('odd'))]).toEqual([2, false]);
     await done(`${dump} --allow-inexact`);
     await refused(73, /never replaces a file/, dump);
-    await refused(65, /line 2 of .*exactly[\s\S]*1 message was loaded/, 'load-messages @odd --queue odd');
-    await done('load-messages @odd --queue odd --allow-inexact --from-line 2');
+    await refused(65, /line 2 of .*exactly[\s\S]*1 message was loaded/, 'load-messages @odd --to odd');
+    await done('load-messages @odd --to odd --allow-inexact --from-line 2');
     expect(await scene.count('odd')).toBe(2);
   });
 
   test('a bad line is named, and the advised command loads the rest', async () => {
     await scene.declare('bad', 'classic');
     writeFileSync(scene.file('bad'), linesOf(upTo(5)).replace('"3"', '3'));
-    const said = await refused(
-      65,
-      /line 4 of .*must be a string[\s\S]*3 messages were/,
-      'load-messages @bad --queue bad',
-    );
+    const said = await refused(65, /line 4 of .*must be a string[\s\S]*3 messages were/, 'load-messages @bad --to bad');
     writeFileSync(scene.file('bad'), linesOf(upTo(5)));
     expect(await scene.operator.shell(`"$@" ${/: rabbitctl (.*)/.exec(said)?.[1]}`)).toMatchObject({ code: 0 });
     expect(await scene.drain('bad')).toEqual(upTo(5));
@@ -157,7 +152,7 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
       await done('dump-messages large --remove --file @large');
       expect(scene.numbersIn('log')).toEqual(upTo(7000));
       expect(scene.numbersIn('log-part')).toEqual(upTo(2510).slice(10));
-      await done('load-messages @large --queue large');
+      await done('load-messages @large --to large');
       expect(await scene.drain('large')).toEqual(upTo(12));
       await refused(64, /removes nothing from a stream/, 'dump-messages log --remove --file @none');
     });
@@ -167,12 +162,12 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
       await scene.ask('POST', 'bindings/V/e/amq.direct/q/bound', { routing_key: 'k' });
       const keyed = ['k', 'other', 'k'].map((key) => `{"version":1,"routing_key":"${key}","payload":"0"}\n`).join('');
       await refused(69, /line 2 of stdin: no queue received/, 'load-messages --exchange amq.direct', keyed);
-      const load = 'load-messages --queue bound';
+      const load = 'load-messages --to bound';
       const withProperties = (properties: object) => JSON.stringify({ version: 1, properties, payload: '' });
       await refused(65, /line 1 .*user_id is "ann"/, load, withProperties({ user_id: 'ann' }));
       await refused(65, /line 1 .*larger than 64 KiB/, load, withProperties({ headers: { a: 'a'.repeat(70_000) } }));
       await refused(69, /line 1 .*invalid expiration/, load, withProperties({ expiration: 'soon' }));
-      await refused(65, /There is no queue "none"/, 'load-messages --queue none', keyed);
+      await refused(65, /There is no queue "none"/, 'load-messages --to none', keyed);
       await refused(65, /There is no exchange "none"/, 'load-messages --exchange none', keyed);
       await refused(69, /no AMQP connection/, `dump-messages bound --amqp-url amqp://${scene.host.address}:15672`);
     });
@@ -183,11 +178,11 @@ withLab('trixie', 'dump-messages and load-messages', (lab) => {
       try {
         writeFileSync(scene.file('password'), 'files', { mode: 0o600 });
         const login = '--username files --password-file @password';
-        const names = '^(own|rabbitctl-load\\..*)$';
-        await scene.ask('PUT', 'permissions/V/files', { configure: '^rabbitctl-load\\.', write: names, read: names });
-        await done(`load-messages --queue own ${login}`, linesOf([1]));
+        const names = '^own(\\.rabbitctl)?$';
+        await scene.ask('PUT', 'permissions/V/files', { configure: '^own\\.rabbitctl$', write: names, read: names });
+        await done(`load-messages --to own ${login}`, linesOf([1]));
         await done(`dump-messages own --remove --file @own ${login}`);
-        await refused(77, /bystander/, `load-messages --queue bystander ${login}`, linesOf([1]));
+        await refused(77, /bystander/, `load-messages --to bystander ${login}`, linesOf([1]));
       } finally {
         await scene.ask('DELETE', 'users/files');
       }

@@ -107,8 +107,6 @@ export interface CommandSpec {
   readonly showsDryRun: boolean;
   /** For an operation without the action `plan`: the command that --dry-run advises, and the options that both take. */
   readonly preview?: { readonly command: string; readonly options?: readonly string[] };
-  /** `--dry-run --json` prints "ok", as released. Other commands print nothing, because nothing was changed. */
-  readonly dryRunAnswersOk: boolean;
 }
 
 /** The access that a command needs. Help shows it under NEEDS, and an error about a user's tag uses it. */

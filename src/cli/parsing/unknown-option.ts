@@ -1,10 +1,11 @@
 import { UsageError } from '../../errors.ts';
 import { commandToType } from '../../text/advice.ts';
-import { editDistance, nearest } from '../../text/nearest.ts';
+import { editDistance, nearest, sortBySimilarity } from '../../text/nearest.ts';
 import type { CommandClass } from '../declaration/command.ts';
 import { allFlags, takesSecret, usageLine } from '../declaration/command-syntax.ts';
 import { globalFlags } from '../flags/global.ts';
 import type { Flag } from '../flags/input.ts';
+import { valueName } from '../flags/value-names.ts';
 import { type BridgedLine, isGlobalOption, splitCommandLine } from './bridge.ts';
 import { translateSynonym } from './command-synonyms.ts';
 import type { CommandTable } from './command-table.ts';
@@ -56,7 +57,11 @@ export function invalidOptions(command: CommandClass, name: string, { unknown, a
     habit ??
     own.find((key) => key.endsWith(`-${typed}`)) ??
     own.find((key) => key.startsWith(`${typed}-`)) ??
-    nearest(typed, known);
+    (typed.startsWith('allow-') ? likelyOverrides(typed, known) : undefined) ??
+    nearest(typed, known) ??
+    Object.entries(command.flags).find(
+      ([key, flag]) => own.includes(key) && flag.type === 'option' && valueName(key, flag) === typed.toUpperCase(),
+    )?.[0];
   // A password that begins with a dash looks like an option: it must not be shown.
   const shown = unknown
     .filter((word) => !takesSecret(command) || foreignOptionHints.has(optionName(word) ?? ''))
@@ -68,6 +73,15 @@ export function invalidOptions(command: CommandClass, name: string, { unknown, a
   return new UsageError(`invalid options for this command${shown.length === 0 ? '' : `: ${shown.join(', ')}`}`, {
     hint: guess === undefined ? usage : `${guess}\n${usage}`,
   });
+}
+
+/** Overrides with similar names accept different risks, so more than a slip of the finger gets a choice. */
+function likelyOverrides(typed: string, known: readonly string[]): string | undefined {
+  const [first, second] = sortBySimilarity(
+    typed,
+    known.filter((key) => key.startsWith('allow-')),
+  );
+  return first && second && editDistance(typed, first) > 2 ? `${first} or --${second}` : first;
 }
 
 /** For an option whose meaning depends on the command. */

@@ -208,12 +208,10 @@ export class Run {
   }
 
   async #write(result: Result, instance: CommandInstance): Promise<number> {
-    const { command, plan, cluster, input } = this.#invocation;
+    const { plan, cluster, input } = this.#invocation;
     if (result.kind !== 'passed') await this.#banner(instance);
     // JSON would say "ok", as if the change were made.
-    const hasOutput = input.flags.output !== undefined;
-    const omitsOk = input.flags['dry-run'] && (hasOutput || !command.dryRunAnswersOk);
-    if (result.kind === 'nothing' && plan.outputFormat === 'json' && omitsOk) return 0;
+    if (result.kind === 'nothing' && plan.outputFormat === 'json' && input.flags['dry-run']) return 0;
     // The command has succeeded; a failed lookup of the node name or OTP release must not make it fail.
     if (result.kind === 'nothing') {
       const node = plan.namesNode ? await cluster.answering().catch(() => undefined) : undefined;

@@ -38,7 +38,6 @@ export const overrides = {
   'lost-plugins': 'continue even if a node comes back without a plugin or a listener',
   'missing-queues': 'continue even if queues that existed before the run are missing',
   'missing-files': 'continue even if a machine lacks files that the restored settings need',
-  'missing-messages': 'continue even if messages expire, or exceed a length limit, while they move',
   'oversized-messages': 'continue even if a queue could hold a message above max_message_size, which would be lost',
   shortfall: 'with resume: accept that messages are missing in the queues that the pause named',
   'moved-keys': 'continue even if a consistent-hash exchange will send keys to other queues',

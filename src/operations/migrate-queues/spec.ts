@@ -14,7 +14,6 @@ export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> 
   overrides: {
     'message-loss':
       'continue even if messages expire, exceed a length limit, lose properties, or end with an auto-delete queue',
-    'missing-messages': 'alias of --allow-message-loss',
     ...allowing(
       'small-disk',
       'boot-definitions',

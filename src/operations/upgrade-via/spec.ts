@@ -33,7 +33,6 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
     'lost-changes': 'with --migrate-queues: continue even if the end of a partition could undo the migration',
     'oversized-messages':
       'continue even if RabbitMQ 4 will refuse messages above 16 MiB, or a queue of --migrate-queues could hold one above max_message_size',
-    'missing-messages': 'alias of --allow-message-loss',
     'message-loss':
       'continue even if the stop of a node deletes waiting messages, or if messages expire or exceed a limit in a migration',
   },

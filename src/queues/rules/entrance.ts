@@ -22,21 +22,17 @@ const suffix = '.rabbitctl';
 export const entrancePattern = '\\.rabbitctl$';
 
 /** Names the lasting exchange of a queue. It starts like the queue, so a permission for a prefix covers both. */
-export function entranceOf(queue: string, prefix = ''): string {
-  const name = `${prefix}${queue}${suffix}`;
+export function entranceOf(queue: string): string {
+  const name = `${queue}${suffix}`;
   const isReserved = name.startsWith('amq.');
   if (!isReserved && Buffer.byteLength(name) <= 255) return name;
-  const start = [...prefix, ...queue].slice(0, 50).join('');
+  const start = [...queue].slice(0, 50).join('');
   return `${isReserved ? '_' : ''}${start}.${createHash('sha256').update(queue).digest('hex').slice(0, 16)}${suffix}`;
 }
 
 /** Returns the lasting exchange of a queue, and declares it unless it is there. Throws like `declareEntrance`. */
-export async function openEntrance(
-  api: ManagementApi,
-  vhost: string,
-  queue: string,
-  name = entranceOf(queue),
-): Promise<string> {
+export async function openEntrance(api: ManagementApi, vhost: string, queue: string): Promise<string> {
+  const name = entranceOf(queue);
   const ends = { vhost, source: name, destination: queue, destination_type: 'queue' } as const;
   if ((await emptyIfNotFound(api, bindingsBetween(api, ends))).length === 0)
     await declareEntrance({ api }, vhost, name, queue);
@@ -106,13 +102,12 @@ export function refusedRetries(
   permissions: readonly Permission[],
   vhost: string,
   queues: readonly string[],
-  exchangeOf = (queue: string) => entranceOf(queue),
 ): readonly Warning[] {
   return permissions.flatMap(({ user = '', configure = '', write = '', read = '' }) => {
     if (write === '' || write === '^$') return [];
     const closed = queues
       .filter((queue) => permits(read, queue) !== false)
-      .map((queue) => exchangeOf(queue))
+      .map((queue) => entranceOf(queue))
       .filter((exchange) => permits(write, exchange) !== true);
     const [first] = closed;
     if (first === undefined) return [];

@@ -12,6 +12,7 @@ import { CheckFailed, CliError, Locked } from '../../errors.ts';
 import { script } from '../../ssh/script.ts';
 import { runAsRoot } from '../../ssh/sudo.ts';
 import { ifUnreachable } from '../reach/unreachable.ts';
+import { currentPlan } from '../records/earlier-formats.ts';
 import type { Plan } from '../records/plan.ts';
 import { type ClusterLock, lockedBy } from './run-lock.ts';
 
@@ -175,7 +176,7 @@ export async function readOutagePlan(members: readonly QueryableMember[], run: s
     const origin = `the plan on the machine of ${members[index]?.name}`;
     const place = { origin, hint: 'Use the machine that began the run, which has its own copy.' };
     const stored = checkStored<{ run: string; plan: unknown }>(text, { ...place, fields: { run: 'string' } });
-    if (stored.run === run) return checkStored<Plan>(stored.plan, { ...place, fields: planFields });
+    if (stored.run === run) return currentPlan(checkStored<Plan>(stored.plan, { ...place, fields: planFields }));
   }
   return undefined;
 }

@@ -18,6 +18,7 @@ import { type CliError, Unavailable } from '../../errors.ts';
 import { commandToType } from '../../text/advice.ts';
 import { discoverMembers } from '../reach/open-run-nodes.ts';
 import { ifUnreachable, mayBeUnreachable } from '../reach/unreachable.ts';
+import { currentPlan } from '../records/earlier-formats.ts';
 import type { Plan } from '../records/plan.ts';
 import { withheldVersion } from '../records/withheld-programs.ts';
 
@@ -96,12 +97,13 @@ export async function readStoredPlan(
   const stored = await getGlobalParameter(cluster.api, parameter);
   if (stored !== undefined && (asRecord(stored).run ?? held.run) === held.run) {
     const hint = 'Resume or abort the run on the machine that began it, which has its own copy.';
-    return checkStored<Plan>(unpacked(stored, parameter), {
+    const plan = checkStored<Plan>(unpacked(stored, parameter), {
       origin: `global parameter ${parameter}`,
       fields: planFields,
       newest: withheldVersion,
       hint,
     });
+    return currentPlan(plan);
   }
   return {
     cluster: cluster.name,

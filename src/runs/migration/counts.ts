@@ -13,7 +13,6 @@ import { isAccepted, isLifted, wasNamed } from '../engine/consent.ts';
 import type { Difference } from '../vhosts/compare-counts.ts';
 import { haveExpired } from './expiries.ts';
 import { type MigrationRun, messagesIn, type QueuesByName, quorumCountSeconds, sum } from './migration-run.ts';
-import { acceptsLoss } from './options.ts';
 import { isTemporary } from './plan/record.ts';
 
 /** Repeats a comparison until nothing is missing or the quorum queues have had time to publish their counts. */
@@ -134,7 +133,7 @@ export function checkRoom(run: MigrationRun, name: string, needed: number, limit
   );
 }
 
-export const allowsLoss = ({ engine }: MigrationRun): boolean => acceptsLoss(engine.plan.options.overrides);
+export const allowsLoss = ({ engine }: MigrationRun): boolean => engine.plan.options.overrides.includes('message-loss');
 
 export const excessFinding = (name: string): string => `queue ${joinNames([name])} drops what exceeds its length limit`;
 

@@ -53,7 +53,3 @@ export function migrationOptionsOf(flags: MigrationFlags): MigrationRunOptions {
     },
   };
 }
-
-/** The override has two names. */
-export const acceptsLoss = (overrides: RunOptions['overrides']): boolean =>
-  overrides.includes('message-loss') || overrides.includes('missing-messages');

@@ -23,7 +23,7 @@ import { entersWithoutConnection } from '../vhosts/link-uris.ts';
 import { shovelsWithoutUser } from './access.ts';
 import { besideStates, nextCommands } from './beside.ts';
 import { isMovable } from './finish.ts';
-import { acceptsLoss, type MigrationRunOptions, type MigrationRunPlan } from './options.ts';
+import type { MigrationRunOptions, MigrationRunPlan } from './options.ts';
 import { clusterVerdicts } from './plan/cluster-checks.ts';
 import { planMigration } from './plan/migration-plan.ts';
 import { bufferPolicyFindings } from './plan/operator-policies.ts';
@@ -263,7 +263,7 @@ async function planEnd(cluster: Cluster, migration: Migration, { overrides }: Ru
 }
 
 const overflowText = (vhost: string, overrides: RunOptions['overrides']): string =>
-  acceptsLoss(overrides)
+  overrides.includes('message-loss')
     ? `With --allow-message-loss, a queue in ${vhost} drops what exceeds its length limit.`
     : `During the move, a temporary policy makes a full queue in ${vhost} refuse new messages instead of dropping old ones.`;
 

@@ -22,6 +22,7 @@ import { CheckFailed, DataError, FileError } from '../../errors.ts';
 import { homeDirectory } from '../../system/account.ts';
 import { fileError } from '../../system/file-error.ts';
 import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { currentEvents, currentPlan } from './earlier-formats.ts';
 import type { RunEvent } from './event.ts';
 import type { NodePlan, Plan } from './plan.ts';
 
@@ -103,7 +104,7 @@ function readRun(state: string, run: string): RecordedRun | undefined {
       fields: planFields,
       hint,
     });
-    return { run, directory, plan, events };
+    return { run, directory, plan: currentPlan(plan), events: currentEvents(events, plan) };
   } catch (error) {
     if (error instanceof NewerRecord && isFinished({ events })) return undefined;
     throw error instanceof DataError ? error : fileError(error, file, 'read');

@@ -75,6 +75,11 @@ it.each([
   ['rolling-restart --take-over', '--take-over has no effect on rolling-restart'],
   ['close_all_connections -p shop --global why', '--vhost has no effect together with --global'],
   ['import_definitions all.json --prune', 'Did you mean --prune-bindings?'],
+  ['load-messages --queue orders', 'Did you mean --to?'],
+  ['load-messages --to orders --allow-overflow', 'Did you mean --allow-message-loss or --allow-inexact?'],
+  ['migrate-queues run --allow-missing-messages', 'Did you mean --allow-message-loss or'],
+  ['rolling-upgrade --allow-missing-messages', 'Did you mean --allow-missing-queues or --allow-message-loss?'],
+  ['rolling-upgrade --allow-mesage-loss', 'Did you mean --allow-message-loss?'],
 ])('%s ends with 64', async (line, text) => {
   expect(await run(line.split(' '))).toEqual({ code: 64, stdout: '', stderr: expect.stringContaining(text) });
 });

@@ -97,7 +97,7 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
       removed: 2,
       inexact: 2,
     });
-    await ends(0, 'load-messages @modern --queue modern --allow-inexact');
+    await ends(0, 'load-messages @modern --to modern --allow-inexact');
   });
 
   test('a long stack trace is named, and the advised filter makes its line load', async () => {
@@ -113,7 +113,7 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     const dump = 'dump-messages traces --remove --file @traces';
     expect(await ends(65, dump)).toMatch(/message 3 cannot be loaded again: .*x-exception-stacktrace/s);
     await ends(0, `${dump} --allow-inexact`);
-    const [, advice = ''] = /To continue: (.*)/.exec(await ends(65, 'load-messages @traces --queue traces')) ?? [];
+    const [, advice = ''] = /To continue: (.*)/.exec(await ends(65, 'load-messages @traces --to traces')) ?? [];
     expect(await scene.operator.shell(advice.replace('| rabbitctl', '| "$@"'))).toMatchObject({ code: 0 });
     expect(await scene.drain('traces')).toEqual([0, 1, 7]);
   });
@@ -190,7 +190,7 @@ withLab('trixie', 'dumps, policies and copies do no harm without a word', (lab) 
     await scene.ask('PUT', 'permissions/V/team', { configure: '', write: '', read: '.*' });
     writeFileSync(scene.file('password'), 'team', { mode: 0o600 });
     await scene.declare('balanced', 'classic');
-    await ends(0, `load-messages --queue balanced ${url}`, linesOf([1]));
+    await ends(0, `load-messages --to balanced ${url}`, linesOf([1]));
     await ends(0, `dump-messages balanced --file @balanced --username team --password-file @password ${url}`);
     expect(scene.numbersIn('balanced')).toEqual([1]);
   });

@@ -161,7 +161,7 @@ export function describeMigration(lab: () => Lab): void {
     expect(await ends(75, run())).toMatch(/orders \(8 before the move, 5 after it\)[\s\S]*clients may use/);
     expect((await scene.types()).orders).toBe('classic');
     await scene.fill('orders', 0);
-    expect(await ends(0, ['resume', '--allow-missing-messages'])).toContain('3 messages expired');
+    expect(await ends(0, ['resume', '--allow-message-loss'])).toContain('3 messages expired');
     expect(await contents('orders')).toEqual(numbers(5));
   });
 

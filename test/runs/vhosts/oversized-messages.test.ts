@@ -31,7 +31,7 @@ it.each([
 
 it.each<[Override[], string | undefined, string]>([
   [[], undefined, 'blocker'],
-  [['message-loss', 'missing-messages'], undefined, 'blocker'],
+  [['message-loss'], undefined, 'blocker'],
   [['oversized-messages'], undefined, 'warning'],
   [[], 'shop2', 'warning'],
 ])('with the overrides %j and --into %s, a migration has a %s', (overrides, into, level) => {
