@@ -3,7 +3,6 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { buildInfo, commitTime } from './build-info.mjs';
 import { command } from './child.mjs';
 import { controlOf } from './debian-control.mjs';
@@ -41,8 +40,8 @@ const pack = (tree, path, time) =>
     stdio: ['ignore', 'ignore', 'inherit'],
   });
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const root = dirname(dirname(fileURLToPath(import.meta.url)));
+if (import.meta.main) {
+  const root = dirname(import.meta.dirname);
   const named = process.argv.slice(2);
   const built = await buildDebianPackages(root, `${root}/dist`, named.length > 0 ? named : undefined);
   for (const path of built) process.stdout.write(`built ${path}\n`);

@@ -18,7 +18,7 @@ import { start } from './src/cli/main.ts';
 export { main } from './src/cli/main.ts';
 ${commandImporter(root)}
 export const builtConfig = () => loadConfig({ ...JSON.parse(${json}), importCommand });
-export const run = async () => start(await builtConfig());
+export const run = async (loadAllCode) => start(await builtConfig(), loadAllCode);
 `;
 }
 

@@ -1,9 +1,8 @@
 // Gives packed files their modes from git. npm would keep the modes that the umask gave this checkout.
 import { chmodSync, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(import.meta.dirname);
 const { files } = JSON.parse(readFileSync(`${root}/package.json`, 'utf8'));
 // The others are packed whatever `files` says.
 for (const name of [...files, 'package.json', 'README.md', 'LICENSE']) {

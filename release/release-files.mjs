@@ -3,13 +3,12 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { buildInfo } from './build-info.mjs';
 import { command } from './child.mjs';
 import { buildDebianPackages } from './debian-package.mjs';
 import { architectures, buildStandalone } from './standalone.mjs';
 
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(import.meta.dirname);
 const directory = join(root, 'dist/release');
 const named = process.argv.slice(2);
 

@@ -1,9 +1,8 @@
 // npm run build:standalone: dist/rabbitctl-linux-x64, -linux-arm64 and -windows-x64.exe. They need neither Node nor Erlang.
-// esbuild bundles first, because bun replaces an import of undici by its own incomplete version. `-- x64`, `arm64` or `windows` builds only one.
+// Rolldown bundles first, because bun replaces an import of undici by its own incomplete version. `-- x64`, `arm64` or `windows` builds only one.
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { buildInfo } from './build-info.mjs';
 import { bunRuntime } from './bun-runtime.mjs';
 import { bundle } from './bundle.mjs';
@@ -58,8 +57,8 @@ async function compile(root, work, directory, architecture) {
   return path;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const root = dirname(dirname(fileURLToPath(import.meta.url)));
+if (import.meta.main) {
+  const root = dirname(import.meta.dirname);
   const named = process.argv.slice(2);
   const built = await buildStandalone(root, `${root}/dist`, named.length > 0 ? named : architectures);
   for (const path of built) process.stdout.write(`built ${resolve(path)}\n`);

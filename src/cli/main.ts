@@ -141,7 +141,7 @@ async function helpText(
 }
 
 /** Runs `main` in this process: handles signals, closed pipes and the exit code. process.exit would cut piped output. */
-export async function start(config: Config): Promise<void> {
+export async function start(config: Config, loadAllCode?: () => void): Promise<void> {
   const outputError = catchWriteErrors();
   process.on('uncaughtExceptionMonitor', exitOnLocalFailure);
   if (invokedTool() !== undefined && process.env.RABBITCTL_ASKS !== undefined) return refuseRecursion();
@@ -153,7 +153,7 @@ export async function start(config: Config): Promise<void> {
   foldFor(process.stdout);
   const words = unescapedWords(typedWords());
   const { proc, closeStdin, endsSoon } = wrapProcess(interruption.signal);
-  process.exitCode = await main(words, config, proc);
+  process.exitCode = await main(words, config, loadAllCode ? overrideProcess(proc, { loadAllCode }) : proc);
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
   if (error !== undefined && process.exitCode === 0) {

@@ -13,6 +13,7 @@ export default class AwaitQueue extends BaseCommand<typeof AwaitQueue> {
   static override summary = 'Waits until a queue is empty or has consumers; exit code 75 after --timeout';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override guide = 'docs/scripts.md';
+  static override waits = true;
   static override hasData = false;
   static override repeatable = true;
   // It waits out an outage by itself, and must see each one.

@@ -18,6 +18,7 @@ export default class AwaitOnlineNodes extends BaseCommand<typeof AwaitOnlineNode
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'monitoring' };
   static override hasData = false;
+  static override waits = true;
   static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.

@@ -15,6 +15,7 @@ export default class AwaitOnlineQuorumPlusOne extends BaseCommand<typeof AwaitOn
   static override readonly tool = 'rabbitmq-upgrade';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
+  static override waits = true;
   static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.

@@ -13,6 +13,7 @@ export default class AwaitOnlineSynchronizedMirror extends BaseCommand<typeof Aw
   static override readonly tool = 'rabbitmq-upgrade';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override hasData = false;
+  static override waits = true;
   static override readonly target = 'node';
   static override allNodes = true;
   // The command applies this timeout to the whole wait.

@@ -9,6 +9,7 @@ export default class AwaitStartup extends BaseCommand<typeof AwaitStartup> {
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override readonly retryWaitsFor = 'check_running';
   static override hasData = false;
+  static override waits = true;
   static override readonly target = 'node';
   static readonly awaitsTarget = true;
   static override allNodes = true;

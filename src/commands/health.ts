@@ -66,6 +66,7 @@ export default class Health extends BaseCommand<typeof Health> {
   };
   static override takesRetry = true;
   static override onlyReads = { unless: 'probe' };
+  static override waits = { with: 'every' };
   static override stopsGracefully = true;
   static override guide = 'docs/health.md';
   static override flags = {

@@ -20,6 +20,7 @@ export default class RebalanceLeaders extends BaseCommand<typeof RebalanceLeader
     ],
   };
   static override guide = 'docs/restarts.md';
+  static override waits = true;
   static override args = {
     action: withAction(
       optional(

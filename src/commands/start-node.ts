@@ -16,6 +16,7 @@ export default class StartNode extends BaseCommand<typeof StartNode> {
     lines: [ownerSshTo('the node to start'), runDetection],
   };
   static override guide = 'docs/restarts.md';
+  static override waits = true;
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
     wait: rabbitctlOnly(seconds('seconds to wait for the node to start', 600)),

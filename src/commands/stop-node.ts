@@ -18,6 +18,7 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
   static override risky = true;
   static override showsDryRun = true;
   static override guide = 'docs/restarts.md';
+  static override waits = true;
   static override args = { node: text('node name, such as rabbit@mq2') };
   static override flags = {
     wait: rabbitctlOnly(seconds('seconds to wait for the node to stop', 600)),

@@ -9,6 +9,7 @@ export default class Stop extends NodeToolCommand<typeof Stop> {
     "The node's clients are disconnected at once. The command refuses if that would delete waiting messages, such as those that are not persistent. `start-node` starts it again. `drain-node plan NODE` checks first that the cluster can spare it.";
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
+  static override waits = true;
   static override risky = true;
   static override readonly target = 'node';
   static override args = { pidfile: optional(text('wait for the process in this PID file to exit')) };

@@ -7,6 +7,7 @@ export default class Wait extends NodeToolCommand<typeof Wait> {
   static override summary = 'Waits until RabbitMQ has started on the node';
   static override readonly tool = 'rabbitmqctl';
   static override hasData = false;
+  static override waits = true;
   static override readonly target = 'node';
   static override allNodes = true;
   static override args = { pidfile: optional(text('PID file of the node')) };

@@ -55,6 +55,12 @@ function shortageOf(error: Error): Shortage | undefined {
   const { code, syscall = '', address = '' } = error as NodeJS.ErrnoException & { readonly address?: string };
   if (/WebAssembly\.\w+\(\): Out of memory/.test(error.message) && /^(Range|Runtime)Error$/.test(error.name))
     return addressSpace;
+  // The chunks of the npm package.
+  if (code === 'MODULE_NOT_FOUND' && /'\.\/.*\.cjs'/.test(error.message))
+    return [
+      'a file of rabbitctl is missing, probably because its package was updated or removed while this command ran',
+      'Check whether the command has made its change, and run it again. If the error stays, install rabbitctl again.',
+    ];
   if (code === 'EMFILE')
     return [
       'rabbitctl has run out of file descriptors on this machine (EMFILE)',

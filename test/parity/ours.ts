@@ -63,7 +63,7 @@ let built: Promise<{ readonly main: typeof Main; readonly config: Config }> | un
 
 /** Loads the build as `bin/run.js` does. */
 async function loadBuilt() {
-  const { main, builtConfig } = createRequire(import.meta.url)('../../bin/chunks.js').loadProgram();
+  const { main, builtConfig } = createRequire(import.meta.url)('../../dist/code/main.cjs');
   return { main, config: await builtConfig() };
 }
 

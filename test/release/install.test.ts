@@ -43,7 +43,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     expect(bomFormat).toBe('CycloneDX');
     for (const name of ['@oclif/core', 'amqplib', 'ssh2', 'undici', 'asn1'])
       expect(purls).toContain(`pkg:npm/${name.replace('@', '%40')}@${packages[`node_modules/${name}`].version}`);
-    expect(purls.filter((purl) => /\/(vitest|esbuild|typescript|cpu-features)@/.test(purl))).toEqual([]);
+    expect(purls.filter((purl) => /\/(vitest|rolldown|typescript|cpu-features)@/.test(purl))).toEqual([]);
   });
 
   it('works when installed from a git URL', async () => {

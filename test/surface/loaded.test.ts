@@ -20,15 +20,14 @@ it('list_queues over HTTP loads no SSH, and less than a third of the program', a
   );
   const run = await recordedRun(tool, ['--url', `http://127.0.0.1:${server.port}`, 'list_queues', '--quiet']);
   expect(run).toMatchObject({ stdout: 'name\tmessages\nq\t3\n', stderr: '', code: 0 });
-  expect(run.files).not.toContain('ssh2.cjs');
-  expect(run.files).toContain('undici.cjs');
-  expect(run.bytes).toBeLessThan(1_450_000);
+  expect(run.libraries).toEqual(['undici']);
+  expect(run.bytes).toBeLessThan(1_750_000);
 });
 
-it('help loads no library that has its own chunk', async () => {
+it('help loads no large library', async () => {
   const run = await recordedRun(tool, ['list_queues', '--help']);
   expect(run.code).toBe(0);
-  expect(run.files.filter((name) => /^\D+\.cjs$/.test(name))).toEqual(['main.cjs']);
+  expect(run.libraries).toEqual([]);
 });
 
 it('join_cluster over SSH loads ssh2', async () => {
@@ -43,5 +42,5 @@ it('join_cluster over SSH loads ssh2', async () => {
   const overSsh = ['-n', 'rabbit@b', '--ssh', `ops@127.0.0.1:${server.port}`];
   const run = await recordedRun(tool, ['--config', join(place, 'config'), ...overSsh, 'join_cluster', 'rabbit@a']);
   expect(run).toMatchObject({ stdout: '', code: 69 });
-  expect(run.files).toContain('ssh2.cjs');
+  expect(run.libraries).toContain('ssh2');
 });

@@ -1,13 +1,7 @@
-// node --import this: appends the length and name of each chunk that is compiled to the file named by LOADED_MODULES.
+// node --import this: at the exit, writes the paths of the loaded CommonJS modules to the file named by LOADED_MODULES.
 
-import { appendFileSync } from 'node:fs';
-import { basename } from 'node:path';
-import vm from 'node:vm';
+import { writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 
-vm.Script = class extends vm.Script {
-  constructor(code, options) {
-    super(code, options);
-    const cached = this.cachedDataRejected === false ? 'cached' : 'source';
-    appendFileSync(process.env.LOADED_MODULES, `${code.length} ${cached} ${basename(options.filename)}\n`);
-  }
-};
+const { cache } = createRequire(import.meta.url);
+process.once('exit', () => writeFileSync(process.env.LOADED_MODULES, Object.keys(cache).join('\n')));

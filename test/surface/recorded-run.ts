@@ -1,33 +1,31 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { type Ended, ended, start } from '../cli/run-tool.ts';
 
+/** A name in the code of each large library. A chunk is named after any one of its modules. */
+const marks = {
+  amqplib: 'IllegalOperationError',
+  ssh2: 'CHANNEL_OPEN_CONFIRMATION',
+  undici: 'llhttp_execute',
+  yaml: 'YAMLParseError',
+};
+
 export interface RecordedRun extends Ended {
-  /** The chunks that were loaded. */
-  readonly files: readonly string[];
-  /** Those of them that V8 took from the compile cache. */
-  readonly cached: readonly string[];
-  /** The length of their code. */
+  /** The large libraries that were loaded. */
+  readonly libraries: readonly string[];
+  /** The length of all loaded code. */
   readonly bytes: number;
 }
 
-/** Runs bin/run.js of a build, and records what it compiles. */
-export async function recordedRun(
-  tool: string,
-  argv: readonly string[],
-  input = '',
-  variables = {},
-): Promise<RecordedRun> {
-  const place = mkdtempSync(join(tmpdir(), 'rabbitctl-loaded-'));
-  const env = { ...variables, LOADED_MODULES: join(place, 'modules') };
-  const recorder = pathToFileURL(join(import.meta.dirname, 'record-modules.mjs')).href;
-  const run = await ended(start(process.execPath, ['--import', recorder, tool, ...argv], env), input);
-  const compiled = [...readFileSync(env.LOADED_MODULES, 'utf8').matchAll(/^(\d+) (\w+) (.*)$/gm)];
-  rmSync(place, { recursive: true });
-  const bytes = compiled.reduce((sum, [, length]) => sum + Number(length), 0);
-  const namesOf = (lines: typeof compiled) => lines.map(([, , , name = '']) => name);
-  const cached = namesOf(compiled.filter(([, , origin]) => origin === 'cached'));
-  return { ...run, files: namesOf(compiled), cached, bytes };
+/** Runs bin/run.js of a build, and records what it loads. */
+export async function recordedRun(tool: string, argv: readonly string[]): Promise<RecordedRun> {
+  using place = mkdtempDisposableSync(join(tmpdir(), 'rabbitctl-loaded-'));
+  const env = { LOADED_MODULES: join(place.path, 'modules') };
+  const recorder = new URL('record-modules.mjs', import.meta.url).href;
+  const run = await ended(start(process.execPath, ['--import', recorder, tool, ...argv], env));
+  const files = readFileSync(env.LOADED_MODULES, 'utf8').split('\n');
+  const code = files.map((file) => readFileSync(file, 'utf8')).join('');
+  const libraries = Object.entries(marks).flatMap(([library, mark]) => (code.includes(mark) ? library : []));
+  return { ...run, libraries, bytes: code.length };
 }

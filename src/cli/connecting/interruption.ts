@@ -22,6 +22,14 @@ export function onlyReads({ command, input: { args, flags } }: Pick<Invocation, 
   return command.onlyReads || command.repeatable || flags['dry-run'];
 }
 
+/** True if an update of the npm package could come in the middle of the command. */
+export function runsLong({ command, input }: Pick<Invocation, 'command' | 'input'>): boolean {
+  const { waits, endless, outlivesTerminal, stopsGracefully } = command;
+  const flags: Record<string, unknown> = input.flags;
+  if (flags.retry !== undefined || (typeof waits === 'object' ? flags[waits.with] !== undefined : waits)) return true;
+  return endless || outlivesTerminal || (stopsGracefully && !onlyReads({ command, input }));
+}
+
 /** A thread is not worth its start for a short command. But a regular expression can take hours on one name. */
 export const watchdogDelay = ({ input: { flags } }: Pick<Invocation, 'input'>): number =>
   (flags.filter ?? flags.pattern) === undefined ? 200 : 0;

@@ -24,6 +24,8 @@ export interface CliProcess {
    * function says that the command has ended.
    */
   endSoonOnSignal?(after: number): () => void;
+  /** Only the npm package has it: its code is in many files, which an update or a removal takes away. */
+  loadAllCode?(): void;
 }
 
 /** The terminal size, read on each call because the window may be resized. */
