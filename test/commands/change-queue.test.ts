@@ -7,7 +7,7 @@ import type { Cluster } from '../../src/cluster/cluster.ts';
 import { planChange } from '../../src/operations/change-queue/plan.ts';
 import { changeQueueSpec } from '../../src/operations/change-queue/spec.ts';
 import { changeQueueCommand, refusedArgument } from '../../src/queues/rules/arguments.ts';
-import { parameterValue, parseMigration } from '../../src/runs/migration/plan/record.ts';
+import { parseMigration } from '../../src/runs/migration/plan/record.ts';
 import { run } from '../cli/world.ts';
 
 it.each([
@@ -143,10 +143,8 @@ it.each([
   expect(plan.details?.join().includes('over SSH, the downtime falls to about')).toBe(isNamed);
 });
 
-it('a classic queue loses the arguments of quorum queues, and an earlier release does not see the record', async () => {
+it('a classic queue loses the arguments of quorum queues', async () => {
   const args = { 'x-queue-type': 'quorum', 'x-delivery-limit': 5, 'x-expires': 310_000 };
   const { record, blockers } = await planned({ type: 'quorum', arguments: args }, {}, 'classic');
   expect([record.queues[0]?.arguments, blockers]).toEqual([{ 'x-queue-type': 'classic', 'x-expires': 310_000 }, []]);
-  // They take every parameter with these keys for a conversion to quorum queues.
-  expect(Object.keys(parameterValue(record, ['rabbit@mq1']))).toEqual(['nodes', 'change']);
 });

@@ -77,7 +77,7 @@ it('verifies every file of the backup', async () => {
 it('verifies a backup of version 2, and finds the replica that its node had moved', async () => {
   const directory = storedPath('moved-data-backup');
   const manifest = await readManifest(directory);
-  expect(manifest).toMatchObject({ version: 2, nodes: [{ name: 'rabbit@mq1', replicas: 1 }] });
+  expect(manifest).toMatchObject({ version: 2, nodes: [{ name: 'rabbit@mq1', replicas: 1, isWhole: true }] });
   const replicas: unknown[] = [];
   const verdicts = await verifyBackupParts(directory, {
     definitions: manifest.definitions,

@@ -8,7 +8,7 @@ import { unpacked } from './packed-records.ts';
 /** Every temporary queue, exchange, policy, shovel and upstream of a migration has a name that starts like this. */
 export const temporaryPrefix = 'rabbitctl-migrate.';
 
-/** Reads the parameter of a migration or of a change. Earlier releases ignore the keys of a change, which they would take for a conversion. */
+/** Reads the parameter of a migration or of a change. Earlier releases stored a change under `nodes` and `change`. */
 export function storedMigration(value: unknown): { readonly members: unknown; readonly text: unknown } {
   const { members, migration, nodes, change } = asRecord(unpacked(value, `${migrationParameterPrefix}*`));
   return change === undefined ? { members, text: migration } : { members: nodes, text: change };

@@ -10,7 +10,7 @@ import { hasFeature } from '../../versions/capabilities.ts';
 import { UnreadableRecord } from './stored-version.ts';
 
 /** The format `{ version, packed }`. `packed` is the JSON of the plain value, in Brotli and Base64. */
-export const packedVersion = 2;
+const packedVersion = 2;
 
 /** The default of runtime_parameters.global.max_value_size. */
 export const parameterLimitBytes = 131_072;
@@ -20,13 +20,10 @@ export const parameterLimitText = 'the 128 KiB that RabbitMQ allows for a global
 /** The broker may measure a value as an Erlang term, which can be a quarter larger than its JSON. */
 const plainBytes = 100_000;
 
-/**
- * Stores a record, packed only if the broker would refuse it otherwise. `outline` stays readable beside the packed text,
- * so that an older rabbitctl recognises the record, and refuses its version. Throws API errors.
- */
-export async function putRecord(api: ManagementApi, name: string, value: unknown, outline = {}): Promise<void> {
+/** Stores a record, packed only if the broker would refuse it otherwise. Throws API errors. */
+export async function putRecord(api: ManagementApi, name: string, value: unknown): Promise<void> {
   const isPacked = await needsPacking(api, value);
-  await putGlobalParameter(api, name, isPacked ? { ...outline, ...packed(value) } : value);
+  await putGlobalParameter(api, name, isPacked ? packed(value) : value);
 }
 
 /** Returns the plain value, or undefined if the parameter is not set. Throws UnreadableRecord and API errors. */
@@ -46,7 +43,7 @@ export function packed(value: unknown): { readonly version: number; readonly pac
   return { version: packedVersion, packed: brotliCompressSync(printJson(value), { params }).toString('base64') };
 }
 
-/** Returns the bytes that a packed record needs, with a tenth more for its outline and for what is added after a plan. */
+/** Returns the bytes that a packed record needs, with a tenth more for what is added after a plan. */
 export const packedBytes = (value: unknown): number => Math.ceil(1.1 * packed(value).packed.length);
 
 /** Returns any other value as it is. Throws UnreadableRecord. */

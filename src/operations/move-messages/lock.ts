@@ -139,7 +139,7 @@ class MoveLock extends RunLock {
     try {
       const paused = await readPausedMove(api, run);
       if (paused === undefined) return;
-      if (paused.progress !== undefined) await putRecord(api, moveParameter, paused.progress, { run });
+      if (paused.progress !== undefined) await putRecord(api, moveParameter, paused.progress);
       await writePausedMove(api, run, undefined);
     } catch (error) {
       this.drop();

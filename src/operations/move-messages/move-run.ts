@@ -97,12 +97,7 @@ export class MoveRun {
     await this.engine.lock.check();
     // As text, because brokers turn `{}` in a parameter into `[]`.
     const { run } = this.engine;
-    await putRecord(
-      this.api,
-      moveParameter,
-      { version: storedVersion, run, progress: JSON.stringify(progress) },
-      { run },
-    );
+    await putRecord(this.api, moveParameter, { version: storedVersion, run, progress: JSON.stringify(progress) });
     this.progress = progress;
   }
 

@@ -15,8 +15,6 @@ import { commandOnMachine } from '../../text/advice.ts';
 /** The check of what a backup of an earlier release lacks. */
 export const partsCheck = 'parts';
 
-export const isWhole = ({ replicas }: BackedUpNode): boolean => replicas !== undefined;
-
 /** Says why the moved parts of the data cannot be put back, if they cannot. */
 export function partObstacles(node: BackedUpNode, { moved, obstacles, withMounts }: DataPlaces): readonly Wording[] {
   const closed = new Set(moved.flatMap(({ directory, isWritable }) => (isWritable ? [] : directory)));
@@ -28,7 +26,7 @@ export function partObstacles(node: BackedUpNode, { moved, obstacles, withMounts
     const problem = `a file system is mounted inside ${withMounts}, and would hide restored data`;
     found.push({ problem, separator: '. ', advice: 'Mount it elsewhere, and link to it' });
   }
-  if (closed.size > 0 && isWhole(node)) {
+  if (closed.size > 0 && node.isWhole) {
     const advice = `Mount any disk that belongs there, on every node. Then run ${create}`;
     found.push({ problem: "its settings put data where the broker's user cannot write", separator: '. ', advice });
   }
@@ -45,7 +43,7 @@ export async function lackingParts(
   moved: readonly MovedPart[],
   known = moved,
 ): Promise<readonly string[]> {
-  if (isWhole(node) || moved.length === 0) return [];
+  if (node.isWhole || moved.length === 0) return [];
   const base = await findCustomBase(member);
   const copied = base === undefined ? dataHome : `${base}/${node.name}`;
   return moved
@@ -62,7 +60,7 @@ export async function lackingTypeVerdicts(
   { nodes, definitions }: Manifest,
   archived: ReadonlySet<string>,
 ): Promise<readonly Verdict[]> {
-  if (nodes.every(isWhole)) return [];
+  if (nodes.every(({ isWhole }) => isWhole)) return [];
   const [damage] = await findDamagedFiles(directory, [definitions]);
   if (damage !== undefined)
     return [

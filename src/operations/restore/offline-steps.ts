@@ -11,7 +11,7 @@ import type { RunConsole } from '../../runs/engine/engine.ts';
 import type { RunEventBody } from '../../runs/records/event.ts';
 import { writeStopRecord } from '../stop-cluster/stop-record.ts';
 import { cookieWriter } from './cookies.ts';
-import { isWhole, lackingParts } from './moved-parts.ts';
+import { lackingParts } from './moved-parts.ts';
 import { findMisplacedData, type OfflineNode, type OfflineSurvey } from './offline-survey.ts';
 import { hasPart, type RestorePlan } from './options.ts';
 import { saveCurrentFiles, writeBackedUpFiles } from './steps.ts';
@@ -97,7 +97,7 @@ async function putData(run: OfflineRun, { member, node, machine, verdicts }: Off
   };
   await replaceNodeData(
     member,
-    { file: join(plan.options.backupDir ?? '', path), sha256, isWhole: isWhole(node) },
+    { file: join(plan.options.backupDir ?? '', path), sha256, isWhole: node.isWhole === true },
     { clock, signal, report },
   );
   const { moved } = await readDataPlaces(member);

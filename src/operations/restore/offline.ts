@@ -14,7 +14,7 @@ import { missingFilesCheck } from './missing-files.ts';
 import { partsCheck } from './moved-parts.ts';
 import { restoreNodes } from './offline-steps.ts';
 import { newMachinesAdvice, type OfflineNode, type OfflineSurvey, surveyOffline } from './offline-survey.ts';
-import { hasPart, isOfflineRestore, type RestoreOptions, type RestorePlan } from './options.ts';
+import { hasPart, type RestoreOptions, type RestorePlan } from './options.ts';
 import { assertNoRunOnMachines } from './other-runs.ts';
 import { nodePlan } from './procedure.ts';
 import { restoreSpec } from './spec.ts';
@@ -181,7 +181,7 @@ export function restoreProgressText(progressByNode: ReadonlyMap<string, NodeProg
 /** Writes the missing `ended` event to the journals of killed attempts. */
 function closeKilledAttempts({ stateDirectory, cluster, clock }: RunConsole, { members }: Plan): void {
   for (const { run, plan, events } of runsOf(stateDirectory, cluster.name, members)) {
-    if (!isOfflineRestore(plan) || events.some(({ event }) => event === 'ended')) continue;
+    if (!(plan as RestorePlan).offline || events.some(({ event }) => event === 'ended')) continue;
     const journal = new Journal(stateDirectory, run, plan);
     const nodes = Object.fromEntries(members.map((name): [string, NodeProgress] => [name, 'half-way']));
     const message = 'the process was killed; a later run continued the restore';

@@ -18,7 +18,7 @@ export interface RestoreOptions extends RunOptions {
 
 export interface RestorePlan extends Plan {
   readonly options: RestoreOptions;
-  /** The restore used SSH alone. Older plans lack this. */
+  /** The restore used SSH alone. */
   readonly offline?: true;
 }
 
@@ -45,6 +45,3 @@ export function restoreOptionsOf(flags: RestoreFlags, [directory = '']: readonly
 }
 
 export const hasPart = ({ restores = [] }: RestoreOptions, part: RestorePart): boolean => restores.includes(part);
-
-/** Such a restore has no lock and no turn to resume: repeating the command detects the finished work. */
-export const isOfflineRestore = ({ options, offline }: RestorePlan): boolean => offline ?? hasPart(options, 'data');

@@ -3,7 +3,7 @@ import { restoreStates } from '../../cluster/stored-runs/state-name.ts';
 import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
 import { clusterLock } from '../../runs/lock/lock-kind.ts';
 import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
-import { isOfflineRestore, type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.ts';
+import { type RestoreFlags, type RestorePlan, restoreOptionsOf } from './options.ts';
 import { restore } from './procedure.ts';
 import { restoreTexts } from './texts.ts';
 
@@ -21,5 +21,5 @@ export const restoreSpec: OperationSpec<RestorePlan, RestoreFlags> = {
   nodes: openAllMembers,
   texts: restoreTexts,
   procedure: restore,
-  isResumable: (plan) => !isOfflineRestore(plan),
+  isResumable: (plan) => !plan.offline,
 };

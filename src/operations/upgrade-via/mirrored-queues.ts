@@ -165,7 +165,7 @@ async function planVhost(
     ...(laterType === 'classic' || defaultQueueType === 'quorum' ? [laterQueuesText(laterType)] : []),
     ...((isFull && plan.details) || []),
   ];
-  const step: MigrationStep = {
+  const step: Omit<MigrationStep, 'conversion'> = {
     state: 'migrate',
     from,
     vhost,

@@ -1,6 +1,6 @@
 import { getOverview, identityColumns } from '../../api/overview.ts';
 import type { Cluster, NodeVersion } from '../../cluster/cluster.ts';
-import type { ConversionChoices, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { MigrationRunOptions } from '../../runs/migration/options.ts';
 import { runOptionsOf } from '../../runs/options/operation-flags.ts';
 import type { Hop, MigrationStep, RestartStep } from '../../runs/records/way.ts';
@@ -32,7 +32,7 @@ export function restartOptions(way: RunOptions, step: RestartStep): RunOptions {
 /** The options of the run that converts one virtual host. */
 export const migrationOptions = (
   { timeouts, overrides, keepClassic }: RunOptions,
-  { vhost, conversion = earlierDefaults, setsQuorum }: Pick<MigrationStep, 'vhost' | 'conversion' | 'setsQuorum'>,
+  { vhost, conversion, setsQuorum }: Pick<MigrationStep, 'vhost' | 'conversion' | 'setsQuorum'>,
 ): MigrationRunOptions => ({
   ...runOptionsOf('migrate-queues', {}),
   timeouts,
@@ -47,8 +47,6 @@ export const migrationOptions = (
     ...(setsQuorum && { promisesQuorum: true }),
   },
 });
-
-const earlierDefaults: ConversionChoices = { defaultQueueType: 'quorum', deliveryLimit: 'default' };
 
 /** A cluster remembers its first version. This view asks each time, or reports the version of a later day. */
 export function withVersion(cluster: Cluster, later?: string): Cluster {

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { defaultQueueTypeOf, listVhosts, type Vhost } from '../../api/vhosts.ts';
 import { setDefaultQueueType } from '../../checks/applications/refusal-advice.ts';
 import { joinNames, messageOf } from '../../checks/finding.ts';
@@ -104,8 +103,6 @@ const asPause =
 
 async function isDone(engine: Engine, step: WayStep, number: number): Promise<boolean> {
   const { run, cluster, clock, signal, plan, emit } = engine;
-  // An earlier rabbitctl noted a finished restart in this file.
-  if (existsSync(engine.file(`restarted-in-step-${number}`))) return true;
   let done = false;
   const ask = async () => {
     const lowest = await lowestVersion(cluster);

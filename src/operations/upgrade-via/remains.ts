@@ -4,20 +4,17 @@ import type { ManagementApi } from '../../api/management-api.ts';
 import { defaultQueueTypeOf, listVhosts } from '../../api/vhosts.ts';
 import { joinNames } from '../../checks/finding.ts';
 import { asUnknown } from '../../errors.ts';
-import { relaxedCheckSetting } from '../../queues/quorum/redeclaration.ts';
 import { relaxCheck } from '../../runs/migration/plan/client-checks.ts';
 import { remainsHeading } from '../../runs/progress/outage-text.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import type { PolicyId, WayStep } from '../../runs/records/way.ts';
-import { commandToType, lines, settingFileName } from '../../text/advice.ts';
+import { commandToType, lines } from '../../text/advice.ts';
 import { joinFirst } from '../../text/first-few.ts';
 
 /** The last lines of a run, or undefined if nothing remains. */
 export async function whatRemains(api: ManagementApi, { way, options }: Plan): Promise<string | undefined> {
   const steps = way?.steps ?? [];
-  const files = steps.flatMap((step) =>
-    step.state === 'relaxed-check' ? (step.files ?? [settingFileName(relaxedCheckSetting)]) : [],
-  );
+  const files = steps.flatMap((step) => (step.state === 'relaxed-check' ? step.files : []));
   const { classic, quorum } = await laterTypes(api, steps);
   // `health` recognises a converted virtual host by the policy that the conversion wrote.
   const marked = steps.flatMap((step) => (step.state === 'migrate' && step.policies?.length ? step.vhost : []));
@@ -61,12 +58,11 @@ export function policyChanges(steps: readonly WayStep[], verbs: readonly [string
   const old = steps.flatMap((step) => (step.state === 'policies' ? step.policies : []));
   const added = [
     ...steps.flatMap((step) => (step.state === 'migrate' && step.policies) || []),
-    ...old.flatMap(({ replacements = [], ...one }) =>
+    ...old.flatMap(({ replacements, ...one }) =>
       replacements.filter((name) => name !== one.name).map((name) => ({ ...one, name })),
     ),
   ];
-  // Plans of earlier releases do not say which policies have a replacement.
-  const deleted = old.filter(({ name, replacements }) => replacements?.includes(name) === false);
+  const deleted = old.filter(({ name, replacements }) => !replacements.includes(name));
   return [deleted, old.filter((one) => !deleted.includes(one)), added]
     .flatMap((policies, index) => (policies.length === 0 ? [] : `${verbs[index]} ${policiesText(policies)}`))
     .join('; ');

@@ -49,8 +49,10 @@ export interface BackedUpNode {
   readonly leftOut: readonly string[];
   /** A gzipped tar of its data directory, taken while it was down. */
   readonly data?: BackupFile;
-  /** How many of the node's replicas were found in `data`. Older backups lack this, and any part of the data that was moved. */
+  /** How many of the node's replicas were found in `data`. */
   readonly replicas?: number;
+  /** `data` includes the parts that were moved elsewhere. It is not stored: `readManifest` sets it. */
+  readonly isWhole?: true;
   /** Only in an unfinished manifest: the folders of the node's replicas before its turn. */
   readonly replicaFolders?: readonly string[];
 }
@@ -103,13 +105,14 @@ export async function readManifest(directory: string, name = manifestFile): Prom
     throw new DataError(`${file} has version ${manifest.version}, but this rabbitctl supports only versions 1 and 2`, {
       hint: 'Use the version of rabbitctl that wrote the backup, or a later one.',
     });
-  return withSlashes(manifest as unknown as Manifest);
+  return currentManifest(manifest as unknown as Manifest);
 }
 
-/** Earlier versions wrote backslashes on Windows. No node's name has one. */
-function withSlashes(manifest: Manifest): Manifest {
+/** Earlier versions copied no moved data, counted no replicas, and wrote backslashes on Windows. No node's name has one. */
+function currentManifest(manifest: Manifest): Manifest {
   for (const file of manifest.nodes.flatMap(({ configuration, data }) => [configuration, data]))
     if (file?.path?.includes('\\')) Object.assign(file, { path: file.path.replaceAll('\\', '/') });
+  for (const node of manifest.nodes) if (node.replicas !== undefined) Object.assign(node, { isWhole: true });
   return manifest;
 }
 

@@ -8,12 +8,9 @@ import type { NodeContext } from './node-turn.ts';
 /** A step that runs as a transient unit, which outlives the connection. */
 export type Job = 'stop' | 'install' | 'start' | 'way-back' | 'hook';
 
-/**
- * Includes the node name, so that brokers on one machine have separate jobs. Omits it for nodes called `rabbit` and in
- * runs started by 0.1.0.
- */
+/** Includes the node name, so that brokers on one machine have separate jobs. Omits it for nodes called `rabbit`. */
 export function jobName({ run, plan }: Pick<Engine, 'run' | 'plan'>, job: Job, node: string): string {
-  const head = plan.jobsByNode === true ? headOf(node).replace(/[^A-Za-z0-9.-]/g, '_') : 'rabbit';
+  const head = (plan.jobsNamedAfter ?? headOf(node)).replace(/[^A-Za-z0-9.-]/g, '_');
   return `rabbitctl-${run}-${head === 'rabbit' ? '' : `${head}-`}${job}`;
 }
 

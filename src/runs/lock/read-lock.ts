@@ -12,7 +12,7 @@ import {
   placeOfLock,
   planFields,
 } from '../../cluster/stored-runs/lock-record.ts';
-import { unpacked } from '../../cluster/stored-runs/packed-records.ts';
+import { getRecord } from '../../cluster/stored-runs/packed-records.ts';
 import { checkStored } from '../../cluster/stored-runs/stored-version.ts';
 import { type CliError, Unavailable } from '../../errors.ts';
 import { commandToType } from '../../text/advice.ts';
@@ -94,10 +94,10 @@ export async function readStoredPlan(
   parameters = clusterParameters,
 ): Promise<Plan> {
   const parameter = held.beside ? besidePlanParameter : parameters.plan;
-  const stored = await getGlobalParameter(cluster.api, parameter);
+  const stored = await getRecord(cluster.api, parameter);
   if (stored !== undefined && (asRecord(stored).run ?? held.run) === held.run) {
     const hint = 'Resume or abort the run on the machine that began it, which has its own copy.';
-    const plan = checkStored<Plan>(unpacked(stored, parameter), {
+    const plan = checkStored<Plan>(stored, {
       origin: `global parameter ${parameter}`,
       fields: planFields,
       newest: withheldVersion,

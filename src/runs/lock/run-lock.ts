@@ -105,7 +105,7 @@ export class RunLock {
     const version = rest.withheld ? withheldVersion : storedVersion;
     const storedPlan: PlanParameter = { ...rest, version, run: this.#record.run };
     const parameter = beside ? besidePlanParameter : this.#parameters.plan;
-    await this.#ask((api) => putRecord(api, parameter, storedPlan, { run: storedPlan.run }));
+    await this.#ask((api) => putRecord(api, parameter, storedPlan));
     this.#stopBeating = this.#clock.every(heartbeatIntervalMs, () => {
       if (this.#openWrites === 0) this.#write({}).catch((error) => this.#missed(error));
     });
@@ -237,8 +237,8 @@ export function lockedBy(held: LockRecord): Locked {
   });
 }
 
-/** The plan stored next to the lock. `run` is missing if an older rabbitctl wrote it. */
-export type PlanParameter = Omit<Plan, 'baseline'> & { readonly version?: number; readonly run?: string };
+/** The plan stored next to the lock. */
+type PlanParameter = Omit<Plan, 'baseline'> & { readonly version: number; readonly run: string };
 
 /** The process that wrote the lock died before it wrote the plan. */
 export const isPlanMissing = ({ nodes, toDo }: Plan): boolean => nodes.length === 0 && toDo === undefined;

@@ -115,9 +115,7 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
     );
     await cleanUp(run);
   });
-  const { counted: counts, windowSeconds = 0, missing = 0 } = run.record;
-  // Older records have only the counts before the move.
-  const arrived = run.record.arrived ?? (counts === undefined ? null : sum(counts) - missing);
+  const { arrived = null, windowSeconds = 0, missing = 0 } = run.record;
   const hints = [
     `The downtime was ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
     ...(missing > 0 ? [missingText(missing)] : []),

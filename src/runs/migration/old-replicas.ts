@@ -53,16 +53,15 @@ export async function finishDeletions(run: MigrationRun): Promise<readonly strin
   return isWhole ? gone : [];
 }
 
-/** A record without a version does not say whether its run has deleted a queue, wholly or in part. */
-export async function noteEarlierDeletions(run: MigrationRun): Promise<void> {
-  const { version, vhost, done, access } = run.record;
-  if (version !== undefined || !run.isReversible || !done.includes('move-out') || access === undefined) return;
+/** Notes the quorum queues that the run has deleted, wholly or in part. */
+export async function findDeletions(run: MigrationRun): Promise<void> {
+  const { vhost } = run.record;
   const [present, fault] = await Promise.all([run.queues(vhost, 'name'), findFault(run)]);
   const deleting: string[] = [];
   await run.each('asking queues for their leaders', replacedQueues(run.record).filter(wasQuorum), async ({ name }) => {
     if (!present.has(name) || (!fault && (await hasLeader(run, vhost, name)) === false)) deleting.push(name);
   });
-  await run.save({ deleting });
+  await run.save({ deleting, mayHaveDeleted: undefined });
 }
 
 /** Declares an empty or missing queue anew on every member and deletes it, which takes along the replicas of earlier queues of that name. */

@@ -13,7 +13,7 @@ import { emptyVhost, reopenVhost } from './finish.ts';
 import { convertInPlace } from './in-place.ts';
 import { MemberFault } from './members.ts';
 import { MigrationRun, quorumCountSeconds } from './migration-run.ts';
-import { noteEarlierDeletions } from './old-replicas.ts';
+import { findDeletions } from './old-replicas.ts';
 import type { MigrationRunPlan } from './options.ts';
 import { parseMigration, readMigration } from './plan/record.ts';
 import { inForm } from './plan/targets.ts';
@@ -122,7 +122,7 @@ async function withAccess(run: MigrationRun, work: () => Promise<ClosingWords>):
       run.engine.emit({ event: 'note', message });
       await run.engine.clock.sleep(quorumCountSeconds * 1000, run.engine.signal);
     }
-    await noteEarlierDeletions(run);
+    if (run.record.mayHaveDeleted) await findDeletions(run);
     return await work();
   } catch (error) {
     if (error instanceof Locked) throw error;

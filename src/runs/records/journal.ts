@@ -104,7 +104,7 @@ function readRun(state: string, run: string): RecordedRun | undefined {
       fields: planFields,
       hint,
     });
-    return { run, directory, plan: currentPlan(plan), events: currentEvents(events, plan) };
+    return { run, directory, plan: currentPlan(plan, directory), events: currentEvents(events, plan) };
   } catch (error) {
     if (error instanceof NewerRecord && isFinished({ events })) return undefined;
     throw error instanceof DataError ? error : fileError(error, file, 'read');

@@ -41,7 +41,7 @@ export interface NodePlan {
   readonly machineOf?: string;
   /** Bytes that must stay free on the data disk; below this RabbitMQ blocks publishers. */
   readonly diskFreeLimit?: number;
-  /** What the node must have again after its boot. Absent if it was down, and in older plans. */
+  /** What the node must have again after its boot. Absent if it was down. */
   readonly had?: PluginsAndListeners | undefined;
   /** The new version has booted on the node during this run, so its data has changed. */
   readonly wasUp?: boolean;
@@ -80,8 +80,8 @@ export interface Plan {
   readonly absent?: readonly string[];
   /** Number of nodes at the target before the run. They do not count as canaries. */
   readonly alreadyDone?: number;
-  /** Jobs on the machines are named after their nodes (`jobName`); runs that 0.1.0 began lack it. */
-  readonly jobsByNode?: true;
+  /** The name that the jobs on the machines have instead of their node's (`jobName`). */
+  readonly jobsNamedAfter?: string;
   /** The run began on Windows, so its local programs may not exist elsewhere. */
   readonly fromWindows?: true;
   /** Every member's name. */
@@ -95,7 +95,7 @@ export interface Plan {
   readonly afterwards?: FaultTolerance;
   /** For an upgrade in several hops. */
   readonly way?: Way;
-  /** What an upgrade to 4.x writes to keep the defaults of 3.x. Absent if nothing is needed, and in older plans. */
+  /** What an upgrade to 4.x writes to keep the defaults of 3.x. Absent if nothing is needed. */
   readonly keeps?: { readonly policies: readonly AddedPolicy[]; readonly files: readonly AddedFile[] };
   /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */
   readonly putStamp?: string;

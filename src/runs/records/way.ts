@@ -45,6 +45,8 @@ export interface Hop extends Step {
 /** A rolling restart that a later step needs. */
 export interface RestartStep extends Step, Pick<Hop, 'put'> {
   readonly state: 'restart';
+  /** It is over, although the cluster has no note of it. */
+  readonly isDone?: true;
 }
 
 export interface PluginStep extends Step {
@@ -53,8 +55,8 @@ export interface PluginStep extends Step {
 
 export interface RelaxStep extends Step {
   readonly state: 'relaxed-check';
-  /** The files that it writes. Absent in the plans of earlier releases. */
-  readonly files?: readonly string[];
+  /** The files that it writes. */
+  readonly files: readonly string[];
 }
 
 export interface MigrationStep extends Step {
@@ -66,8 +68,7 @@ export interface MigrationStep extends Step {
   readonly policies?: readonly PolicyId[];
   /** The predicted time without clients. */
   readonly outageSeconds?: number | undefined;
-  /** Absent in the plans of earlier releases, which had other defaults. */
-  readonly conversion?: ConversionChoices;
+  readonly conversion: ConversionChoices;
   /** The operator has chosen the default queue type quorum, and the plan has found it possible. */
   readonly setsQuorum?: true;
 }
@@ -75,8 +76,8 @@ export interface MigrationStep extends Step {
 /** Ends the mirroring in these policies. */
 export interface PoliciesStep extends Step {
   readonly state: 'policies';
-  /** `replacements` names the policies that take the place of each. Absent in the plans of earlier releases. */
-  readonly policies: readonly (PolicyId & { readonly replacements?: readonly string[] })[];
+  /** `replacements` names the policies that take the place of each. */
+  readonly policies: readonly (PolicyId & { readonly replacements: readonly string[] })[];
 }
 
 export interface PolicyId {

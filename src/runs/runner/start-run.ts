@@ -14,6 +14,7 @@ import { checkEndedLinks } from '../planning/ended-links.ts';
 import { checkPlanSize } from '../planning/plan-size.ts';
 import { blockersIn, planJson, planText } from '../progress/plan-text.ts';
 import { openRenderer } from '../progress/renderer.ts';
+import { planMark } from '../records/earlier-formats.ts';
 import { exitCodeOf, type RunEvent, type RunResult, verdictEvent } from '../records/event.ts';
 import { discardRun, newRunId } from '../records/journal.ts';
 import { nothingToDo, type Plan } from '../records/plan.ts';
@@ -68,7 +69,7 @@ export async function runPlan(
   runNodes: RunNodes,
   { plan, verdicts }: PlanResult,
 ): Promise<RunResult> {
-  const stored: Plan = { ...plan, jobsByNode: true, ...(isWindows && { fromWindows: true }) };
+  const stored: Plan = { ...plan, ...planMark, ...(isWindows && { fromWindows: true }) };
   const engine = openEngine(console, spec, run, stored, runNodes);
   try {
     await engine.lock.take(engine.plan);

@@ -129,7 +129,6 @@ async function clearJobUnits({ launcher, name }: Member, engine: Engine): Promis
 export async function recordMembershipSummary(engine: Engine): Promise<void> {
   const { plan, outsiders } = engine;
   const [outsider] = outsiders;
-  // Plans written by an older rabbitctl lack `afterwards`.
   if (outsider === undefined || plan.afterwards === undefined) return;
   const { membersBefore: before, needsMajority } = plan.afterwards;
   const query = async (peer: QueryableMember) => Promise.all([viewFrom(peer), listAllCopies(peer)]);

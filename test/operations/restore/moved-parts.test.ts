@@ -18,7 +18,7 @@ it('names the parts that an older backup did not copy', async () => {
   }));
   expect(await lackingParts(machine, older, moved)).toEqual([expect.stringContaining('/srv/quorum')]);
   expect(await lackingParts(machine, older, moved, [])).toHaveLength(2);
-  expect(await lackingParts(machine, { ...older, replicas: 0 }, moved)).toEqual([]);
+  expect(await lackingParts(machine, { ...older, isWhole: true }, moved)).toEqual([]);
 });
 
 it('warns if an older backup defines queues of a type that its archives lack', async () => {

@@ -21,8 +21,16 @@ const hop: WayStep = {
 const policy = (vhost: string, name: string) => ({ kind: 'policies', vhost, name }) as const;
 const steps: readonly WayStep[] = [
   { ...step, state: 'relaxed-check', files: ['/etc/rabbitmq/conf.d/90-relaxed.conf'] },
-  { ...step, state: 'migrate', vhost: 'a', queues: 2, outageSeconds: 3, policies: [policy('a', 'ha-quorum')] },
-  { ...step, state: 'migrate', vhost: 'b', queues: 9, outageSeconds: 600 },
+  {
+    ...step,
+    state: 'migrate',
+    conversion: {},
+    vhost: 'a',
+    queues: 2,
+    outageSeconds: 3,
+    policies: [policy('a', 'ha-quorum')],
+  },
+  { ...step, state: 'migrate', conversion: {}, vhost: 'b', queues: 9, outageSeconds: 600 },
   { ...step, state: 'policies', policies: ['a', 'b'].map((vhost) => ({ ...policy(vhost, 'ha'), replacements: [] })) },
   hop,
 ];

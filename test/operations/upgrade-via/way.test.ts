@@ -2,9 +2,7 @@ import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { lockParameter, planParameter } from '../../../src/cluster/stored-runs/lock-record.ts';
-import { defaultOptions } from '../../../src/cluster/stored-runs/run-options.ts';
 import { Locked } from '../../../src/errors.ts';
-import { migrationOptions } from '../../../src/operations/upgrade-via/part-options.ts';
 import { upgradeViaSpec } from '../../../src/operations/upgrade-via/spec.ts';
 import { runReport, runReportText } from '../../../src/runs/progress/history-text.ts';
 import { recordedRuns } from '../../../src/runs/records/journal.ts';
@@ -166,18 +164,6 @@ describe('settings and restarts', () => {
     expect(milestones(scene)).toEqual(['message_containers', 'converted on 3.13.7', ...wholeWay.slice(2)]);
     expect([...atConversion, ...nodes.map(isRelaxed)]).toEqual(Array(6).fill(true));
     expect(endedOf(scene)).not.toContain('406');
-  });
-
-  it('a migration has the choices of its plan, and the old defaults if an earlier release planned it', () => {
-    const options = { ...defaultOptions, kind: 'upgrade-via' } as const;
-    expect(
-      [undefined, {}].map(
-        (conversion) => migrationOptions(options, { vhost: '/', ...(conversion && { conversion }) }).migration,
-      ),
-    ).toEqual([
-      { vhost: '/', mirrored: true, 'default-queue-type': 'quorum', 'delivery-limit': 'default' },
-      { vhost: '/', mirrored: true },
-    ]);
   });
 
   it('a hop to 3.13 installs the file that the conversion needs, without a restart', async () => {

@@ -114,9 +114,9 @@ it('keeps running after its timeout', async () => {
 });
 
 it.each([
-  ['rabbit@mq1', { jobsByNode: true }, 'rabbitctl-r-start'],
-  ['rabbit_2@mq1', { jobsByNode: true }, 'rabbitctl-r-rabbit_2-start'],
-  ['rabbit_2@mq1', {}, 'rabbitctl-r-start'],
-])('the start of %s in a run with plan %o is %s, so that runs of 0.1.0 find their jobs', (node, plan, name) => {
+  ['rabbit@mq1', {}, 'rabbitctl-r-start'],
+  ['rabbit_2@mq1', {}, 'rabbitctl-r-rabbit_2-start'],
+  ['rabbit_2@mq1', { jobsNamedAfter: 'rabbit' }, 'rabbitctl-r-start'],
+])('the start of %s in a run with plan %o is %s', (node, plan, name) => {
   expect(jobName({ run: 'r', plan: plan as Engine['plan'] }, 'start', node)).toBe(name);
 });

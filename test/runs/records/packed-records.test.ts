@@ -8,12 +8,7 @@ import { checkStored, NewerRecord, UnreadableRecord } from '../../../src/cluster
 import type { MoveSurvey } from '../../../src/operations/move-vhost/move-checks.ts';
 import { recordSizeVerdicts } from '../../../src/operations/move-vhost/record-size.ts';
 import { planFromSurvey } from '../../../src/runs/migration/plan/migration-plan.ts';
-import {
-  type Migration,
-  parseMigration,
-  readMigrations,
-  storeMigration,
-} from '../../../src/runs/migration/plan/record.ts';
+import { type Migration, readMigrations, storeMigration } from '../../../src/runs/migration/plan/record.ts';
 import { endRecordFindings } from '../../../src/runs/migration/plan/record-size.ts';
 import { referenceSpeed } from '../../../src/runs/migration/plan/speed.ts';
 import type { MigrationSurvey } from '../../../src/runs/migration/plan/survey.ts';
@@ -103,9 +98,6 @@ it.each([
   expect(JSON.stringify(await readMigrations(cluster))).toBe(JSON.stringify([record]));
   if (!isPacked) return;
   expect(JSON.stringify(stored.value).length).toBeLessThan(parameterLimitBytes);
-  // This is how an older rabbitctl reads it.
-  expect(stored.value?.members).toEqual(['rabbit@mq1']);
-  expect(() => parseMigration(stored.value?.migration)).toThrow(NewerRecord);
 });
 
 it.each([

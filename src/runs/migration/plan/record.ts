@@ -6,10 +6,11 @@ import type { Binding } from '../../../api/topology.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
 import { migrationParameterPrefix } from '../../../cluster/stored-runs/lock-record.ts';
 import { storedMigration, temporaryPrefix } from '../../../cluster/stored-runs/migration-objects.ts';
-import { packedVersion, putRecord } from '../../../cluster/stored-runs/packed-records.ts';
+import { putRecord } from '../../../cluster/stored-runs/packed-records.ts';
 import type { ClusterState } from '../../../cluster/stored-runs/state-name.ts';
 import { checkStored } from '../../../cluster/stored-runs/stored-version.ts';
 import type { PolicyCopy } from '../../../queues/quorum/policies.ts';
+import { currentMigration } from '../../records/earlier-formats.ts';
 import type { ExpectedCount } from '../../vhosts/compare-counts.ts';
 import type { Ring } from '../../vhosts/hash-rings.ts';
 import type { AccessRecord } from '../../vhosts/vhost-run.ts';
@@ -59,6 +60,8 @@ export interface Migration extends AccessRecord {
   readonly missingBefore?: number;
   /** Present from the first deletion on. It names the empty quorum queues whose deletion may be incomplete. */
   readonly deleting?: readonly string[];
+  /** Only the queues themselves can tell what belongs in `deleting`. */
+  readonly mayHaveDeleted?: true | undefined;
   /** The holding queues were empty, and their deletion has begun. */
   readonly emptied?: boolean;
   /** The shortfall of `move-in`, which pauses the run once the clients are in. */
@@ -95,16 +98,14 @@ export const digest = (name: string): string => createHash('sha256').update(name
 export const migrationParameter = (vhost: string): string => `${migrationParameterPrefix}${digest(vhost)}`;
 
 /** The migration is stored as text: brokers turn `{}` in a parameter into `[]`, which would change arguments. */
-export const parameterValue = (migration: Partial<Migration>, members: readonly string[]): object =>
-  migration.command === undefined
-    ? { members, migration: printJson(migration) }
-    : { nodes: members, change: printJson(migration) };
+export const parameterValue = (migration: Migration, members: readonly string[]): object => ({
+  members,
+  migration: printJson(migration),
+});
 
-/** Throws API errors. An older rabbitctl would overlook a packed record without its members and a version inside. */
-export function storeMigration(api: ManagementApi, migration: Migration, members: readonly string[]): Promise<void> {
-  const outline = parameterValue({ version: packedVersion, command: migration.command }, members);
-  return putRecord(api, migrationParameter(migration.vhost), parameterValue(migration, members), outline);
-}
+/** Throws API errors. */
+export const storeMigration = (api: ManagementApi, migration: Migration, members: readonly string[]): Promise<void> =>
+  putRecord(api, migrationParameter(migration.vhost), parameterValue(migration, members));
 
 /** Returns the open migrations. Ignores any that were imported with another cluster's definitions. */
 export async function readMigrations(cluster: Cluster): Promise<readonly Migration[]> {
@@ -129,7 +130,7 @@ export function parseMigration(text: unknown, origin = 'the plan of the run'): M
     hint,
     fields: { way: 'string', vhost: 'string', queues: 'array', copies: 'array', done: 'array' },
   });
-  return parseJson(String(text), true) as Migration;
+  return currentMigration(parseJson(String(text), true) as Migration);
 }
 
 /** Returns the virtual host that loses its messages in a migration to a new one, and the one that gets them. */
