@@ -4,9 +4,10 @@ import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { text, vhost } from '../cli/flags/input.ts';
 import { visibleVhosts } from '../cluster/visibility.ts';
 import { DataError } from '../errors.ts';
-import type { Term } from '../format/erlang/term.ts';
-import { type Result, type Sink, value } from '../format/result.ts';
+import type { Result, Sink } from '../format/result.ts';
 import { currentConsumers } from '../lists/unseen-consumers.ts';
+import type { description } from '../output/answers/queues.ts';
+import { asReport, reportResult } from '../output/report.ts';
 import { commandToType } from '../text/advice.ts';
 
 export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
@@ -37,7 +38,7 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
         hint: `To list its queues: ${list}`,
       });
     }
-    if (outputFormat !== 'text') return value(queue as unknown as Term);
+    if (outputFormat !== 'text') return reportResult<typeof description>(asReport(queue));
     const screen = (await import('../describe/queue-text.ts')).queueText(queue, colour.stdout);
     const start = async (sink: Sink) => {
       await sink('stdout', Buffer.from(screen));

@@ -7,6 +7,8 @@ import { allowMessageLoss } from '../cli/flags/scripts.ts';
 import { UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
 import { type Result, value } from '../format/result.ts';
+import type { dumped } from '../output/answers/queues.ts';
+import { asReport, reportResult } from '../output/report.ts';
 import type { Loss } from '../queues/loss.ts';
 
 export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
@@ -41,14 +43,14 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
   ];
 
   override validate(): void {
-    const { remove, offset = 0, output, json, formatter } = this.flags;
+    const { remove, offset = 0, output } = this.flags;
     if (offset < 0 || !Number.isSafeInteger(offset)) throw new UsageError('--offset must be from 0 to 2^53 - 1');
     if (this.#file !== undefined) return;
     if (remove)
       throw new UsageError('--remove needs --file', {
         hint: 'A message is removed only once it is on disk, which a pipe or a redirection cannot prove.',
       });
-    if (output !== undefined || json || formatter !== undefined)
+    if (output !== undefined)
       throw new UsageError('without --file, stdout has the messages, which are always NDJSON', {
         hint: 'Omit the output format, or add --file to get the summary in that format.',
       });
@@ -72,7 +74,8 @@ export default class DumpMessages extends BaseCommand<typeof DumpMessages> {
     // With a file, it yields nothing.
     await dump.run().next();
     const { written, removed, inexact } = dump;
-    return value(outputFormat === 'text' ? this.#summary(dump) : { vhost, queue, file, written, removed, inexact });
+    if (outputFormat === 'text') return value(this.#summary(dump));
+    return reportResult<typeof dumped>(asReport({ vhost, queue, file, written, removed, inexact }));
   }
 
   get #file(): string | undefined {

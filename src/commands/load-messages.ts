@@ -7,6 +7,8 @@ import { timeoutInMs } from '../cluster/node-clients.ts';
 import { UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
 import { type Result, value } from '../format/result.ts';
+import type { loadedMessages } from '../output/answers/queues.ts';
+import { asReport, reportResult } from '../output/report.ts';
 import { readingFile } from '../system/file-error.ts';
 import { isWindows } from '../system/platform.ts';
 import { commandInSh, commandToType } from '../text/advice.ts';
@@ -73,7 +75,10 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
       this.context,
     );
     const loaded = await loading.finally(() => handle?.close());
-    if (outputFormat !== 'text') return value({ vhost, ...(queue === undefined ? { exchange } : { queue }), loaded });
+    if (outputFormat !== 'text')
+      return reportResult<typeof loadedMessages>(
+        asReport({ vhost, ...(queue === undefined ? { exchange } : { queue }), loaded }),
+      );
     const target = queue === undefined ? `exchange "${exchange}"` : `queue "${queue}"`;
     return value(`Loaded ${counted(loaded, 'message')} into ${target}.`);
   }

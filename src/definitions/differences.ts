@@ -2,6 +2,8 @@ import { setImmediate } from 'node:timers/promises';
 import { type ObjectKind, objectKinds } from '../api/definitions.ts';
 import { parseJson, printJson } from '../api/json.ts';
 import { visible } from '../format/visible.ts';
+import type { definitionsDiff } from '../output/answers/reports.ts';
+import { asReport, type Report } from '../output/report.ts';
 
 import { hideInJson } from '../text/hide-secrets.ts';
 import { remembered } from '../text/remembered.ts';
@@ -157,9 +159,12 @@ function oncePerList<Made>(make: (fields: readonly FieldDifference[]) => Made): 
 }
 
 /** Returns the report for JSON output. Its list is lazy. */
-export function differencesJson([first, second]: readonly [string, string], differences: LazyList<Difference>): object {
+export function differencesJson(
+  [first, second]: readonly [string, string],
+  differences: LazyList<Difference>,
+): Report<typeof definitionsDiff> {
   const equal = differences.length === 0;
-  return { version: 1, equal, first, second, differences: differences.map(differenceJson) };
+  return asReport({ version: 1, equal, first, second, differences: differences.map(differenceJson) });
 }
 
 /** `queue orders in shop`, `user bob`. */
@@ -211,7 +216,7 @@ function shortText(value: unknown, field: string): string {
 }
 
 /** Returns a difference as JSON: the object, the kind of change, and old and new values. Hides passwords and hashes. */
-export function differenceJson({ object, change, fields }: Difference): object {
+export function differenceJson({ object, change, fields }: Difference) {
   const { kind, vhost, name } = object;
   return {
     kind,
@@ -225,7 +230,7 @@ export function differenceJson({ object, change, fields }: Difference): object {
 
 export const removalJson = (object: DefinedObject): object => differenceJson({ object, change: 'removed', fields: [] });
 
-const bindingJson = ({ record }: DefinedObject): object => ({
+const bindingJson = ({ record }: DefinedObject) => ({
   source: String(record.source ?? ''),
   destination: String(record.destination ?? ''),
   destination_type: String(record.destination_type ?? ''),

@@ -26,7 +26,9 @@ import { asUnknown } from '../errors.ts';
 import { type Paint, painter, type StreamColours } from '../format/colours.ts';
 import { folded } from '../format/prose.ts';
 import type { Result } from '../format/result.ts';
-import { visible, visibleJson } from '../format/visible.ts';
+import { visible } from '../format/visible.ts';
+import type { doctor } from '../output/answers/reports.ts';
+import { asReport, type Report } from '../output/report.ts';
 import { unlessLocalFailure } from '../system/local-failure.ts';
 import { commandToType, lines } from '../text/advice.ts';
 import { hideInReport } from '../text/hide-secrets.ts';
@@ -59,16 +61,17 @@ export function runDoctor(
     verbatim: true,
     start: async (sink) => {
       const nodes = hideInReport(await unlessLocalFailure(() => examine(cluster, settings, args.nodes, askHealth)));
-      const json = () => visibleJson(JSON.stringify(doctorJson(nodes), null, 2));
+      const json = () => JSON.stringify(doctorJson(nodes));
       await sink('stdout', Buffer.from(`${outputFormat === 'json' ? json() : treeText(nodes, colour.stdout)}\n`));
       return nodes.some((node) => firstFailure(node) !== undefined) ? 69 : 0;
     },
   };
 }
 
-export const doctorJson = (nodes: readonly ExaminedNode[]): object => ({ version: 1, nodes: nodes.map(nodeJson) });
+export const doctorJson = (nodes: readonly ExaminedNode[]): Report<typeof doctor> =>
+  asReport({ version: 1, nodes: nodes.map(nodeJson) });
 
-const nodeJson = (examined: ExaminedNode): object => {
+const nodeJson = (examined: ExaminedNode) => {
   const first = firstFailure(examined);
   const { node, branches } = examined;
   return {
@@ -78,7 +81,7 @@ const nodeJson = (examined: ExaminedNode): object => {
   };
 };
 
-const diagnosisJson = ({ name, level, problem, advice }: DoctorItem): object => ({
+const diagnosisJson = ({ name, level, problem, advice }: DoctorItem) => ({
   name,
   state: level,
   says: problem,

@@ -11,6 +11,8 @@ import {
   worstOf,
 } from '../checks/finding.ts';
 import { noteNames } from '../checks/topology/policy-ties.ts';
+import type { health } from '../output/answers/reports.ts';
+import { asReport, type Report } from '../output/report.ts';
 import { hideInReport } from '../text/hide-secrets.ts';
 import { unreportedFeatures } from '../versions/version-requirements.ts';
 import type { RunUnderWay } from './current-run.ts';
@@ -116,9 +118,9 @@ export const notCheckedNames = (notChecked: readonly { readonly check: string }[
   [...checkNames, 'probe'].filter((name) => notChecked.some(({ check }) => check === name));
 
 /** Builds the JSON report (`version` 1). Unknown values are null. */
-export function reportJson(report: HealthReport): object {
+export function reportJson(report: HealthReport): Report<typeof health> {
   const { cluster, level, nodes, totals, run, findings, passed, notChecked } = report;
-  return {
+  return asReport({
     version: 1,
     cluster,
     level,
@@ -131,7 +133,7 @@ export function reportJson(report: HealthReport): object {
     undetectable_features: undetectableFeatures(report),
     notes: report.notes?.map(noteJson) ?? null,
     ...(report.probe && { probe: report.probe.map(tripJson) }),
-  };
+  });
 }
 
 export const findingJson = ({ check, level, node, problem, advice, cause, value, objects }: HealthFinding) => ({
@@ -160,9 +162,12 @@ export function undetectableFeatures({ nodes, passed, findings }: HealthReport):
   return [...new Set(features)].filter((name) => !found.includes(name));
 }
 
-const withNulls = (all: object) => Object.fromEntries(Object.entries(all).map(([key, value]) => [key, value ?? null]));
+const withNulls = <T extends object>(all: T) =>
+  Object.fromEntries(Object.entries(all).map(([key, value]) => [key, value ?? null])) as {
+    [Key in keyof T]: T[Key] | null;
+  };
 
-function nodeJson({ name, running, answers, version, erlang, memory, disk, fileDescriptors }: NodeHealth): object {
+function nodeJson({ name, running, answers, version, erlang, memory, disk, fileDescriptors }: NodeHealth) {
   return {
     name,
     running,

@@ -15,7 +15,7 @@ import { ConfigError, UsageError } from '../errors.ts';
 import type { StreamColours } from '../format/colours.ts';
 import { folded } from '../format/prose.ts';
 import type { Result } from '../format/result.ts';
-import { visibleJson, visibleLines } from '../format/visible.ts';
+import { visibleLines } from '../format/visible.ts';
 import { hideInReport } from '../text/hide-secrets.ts';
 import { nearest } from '../text/nearest.ts';
 import { findRefused } from './refused.ts';
@@ -81,8 +81,7 @@ export function runHealth(context: HealthContext): Result {
       const noted = unreplicated.addNote(report, options.skip);
       const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, inUse) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
-      else if (outputFormat === 'json')
-        await print(visibleJson(JSON.stringify(reportJson(await withNotes()), null, 2)));
+      else if (outputFormat === 'json') await print(JSON.stringify(reportJson(await withNotes())));
       else if (!flags.quiet && !flags.silent)
         await print(folded(reportText(await withNotes(), colour.stdout, flags.details)));
       else if (report.findings.length > 0) await print(folded(findingsText(report, colour.stdout)));

@@ -109,13 +109,13 @@ async function readReport({ start }: PassThroughResult, reader: Reader): Promise
 async function readRun(run: PassThroughResult, reader: Reader): Promise<number> {
   const { answer, emit, reading, wantsEvents } = reader;
   const events: Properties[] = [];
-  const add = (more: readonly Properties[]) => {
-    events.push(...more);
-    return wantsEvents ? emit(more.map((event) => convert(answer.shape, event, reading))) : undefined;
+  const add = (event: Properties) => {
+    events.push(event);
+    return wantsEvents ? emit([convert(answer.shape, event, reading)]) : undefined;
   };
   try {
-    const code = await readLines(run, reader, (line) => add(eventsOf(line)));
-    if (events.length === 0) await add([earlyEnding(code)]);
+    const code = await readLines(run, reader, (line) => add(fieldsOf(line)));
+    if (events.length === 0) await add(earlyEnding(code));
     return code;
   } finally {
     if (!wantsEvents && events.length > 0) await emit([convert(runReport, summariseRun(events), reading)]);
@@ -181,18 +181,12 @@ function summariseRun(events: readonly Properties[]): Term {
   };
 }
 
-/** Returns the events in one line of a run. A blocked `restore --data` prints its plan instead of events. */
-function eventsOf(line: Term): readonly Properties[] {
-  const fields = fieldsOf(line);
-  if (!isList(fields.verdicts)) return [fields];
-  return [
-    ...fields.verdicts.map((verdict) => ({ version: 1, event: 'verdict', ...fieldsOf(verdict) })),
-    ending('blocked'),
-  ];
-}
-
 /** The last event of a run that ended before its first event, with this exit code. */
-const earlyEnding = (code: number): Properties => ending(earlyOutcomes[code] ?? 'failed');
+const earlyEnding = (code: number): Properties => ({
+  version: 1,
+  event: 'ended',
+  outcome: earlyOutcomes[code] ?? 'failed',
+});
 
 const earlyOutcomes: Readonly<Record<number, string>> = {
   0: 'nothing-to-do',
@@ -200,5 +194,3 @@ const earlyOutcomes: Readonly<Record<number, string>> = {
   75: 'paused',
   76: 'aborted',
 };
-
-const ending = (outcome: string): Properties => ({ version: 1, event: 'ended', outcome });

@@ -5,11 +5,13 @@ import { doctorJson, everyNode, examine, treeText } from '../doctor/run-doctor.t
 import { asUnknown } from '../errors.ts';
 import { counted, folded } from '../format/prose.ts';
 import type { Result } from '../format/result.ts';
-import { visibleJson, visibleLines } from '../format/visible.ts';
+import { visibleLines } from '../format/visible.ts';
 import { reportJson } from '../health/report.ts';
 import { reportText } from '../health/report-text.ts';
 import { configuredOptions } from '../health/run-health.ts';
 import { takeHealth } from '../health/take-health.ts';
+import type { bundleSummary } from '../output/answers/reports.ts';
+import { asReport, type Report } from '../output/report.ts';
 import { writingFile } from '../system/file-error.ts';
 import { chooseMasks } from './masks.ts';
 import { type Collected, collectNode, type Missing, orMissing, sizeLimits } from './node-files.ts';
@@ -45,10 +47,8 @@ export function runSupportBundle(context: BundleContext, client: string): Result
       });
       const { files, shortened, missing } = manifest;
       const summary = { version: 1, file: args.file, bytes: archive.length, files, shortened, missing };
-      const text =
-        outputFormat === 'json'
-          ? visibleJson(JSON.stringify(summary, null, 2))
-          : visibleLines(folded(summaryText(summary)));
+      const report: Report<typeof bundleSummary> = asReport(summary);
+      const text = outputFormat === 'json' ? JSON.stringify(report) : visibleLines(folded(summaryText(summary)));
       await sink('stdout', Buffer.from(`${text}\n`));
       if (keepsWord) await sink('stderr', Buffer.from(`${folded(wordWarning)}\n`));
       return 0;

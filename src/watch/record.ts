@@ -1,5 +1,7 @@
 import type { Level } from '../checks/finding.ts';
 import { visibleJson } from '../format/visible.ts';
+import type { watch } from '../output/answers/reports.ts';
+import type { None, Undeclared } from '../output/report.ts';
 
 /** One interval of `watch`: a line of its NDJSON output or of a recording. Within one `version`, keys are only added. */
 export interface WatchRecord {
@@ -27,6 +29,9 @@ export interface WatchRecord {
   /** Only `health --every` writes this key. */
   readonly health?: HealthRecord;
 }
+
+/** Does not compile if a record has a field that its output shape lacks. */
+export type PrintedRecord = None<Undeclared<WatchRecord, typeof watch>>;
 
 /** An empty list or a sum of this subject does not cover the whole cluster. */
 export interface GapRecord {

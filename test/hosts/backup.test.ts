@@ -6,6 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { LabHost } from '../lab/lab-host.ts';
 import { withLab } from '../lab/with-lab.ts';
+import { parseReport } from '../output/parse-report.ts';
 import { runsTier } from '../runner/tiers.ts';
 import { runAndAct } from '../upgrade-hosts/run-with-fault.ts';
 import { type Ran, UpgradeOperator } from '../upgrade-hosts/upgrade-operator.ts';
@@ -50,7 +51,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     expect(existsSync(backup())).toBe(false);
     const { code, stdout, stderr } = await run('backup', backup());
     expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
-    const { manifest } = JSON.parse(stdout);
+    const { manifest } = parseReport(stdout);
     expect(manifest).toEqual(JSON.parse(readFileSync(join(backup(), 'manifest.json'), 'utf8')));
     expect(manifest.nodes.map(({ name }: { name: string }) => name)).toEqual([one.node, two.node]);
     expect(manifest.nodes[1]).toMatchObject({
@@ -139,7 +140,7 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
     const { code, stdout } = await run('restore', 'plan', backup(), '--configuration');
     for (const [file, bytes] of kept) writeFileSync(file, bytes);
     expect(code).toBe(69);
-    expect(JSON.parse(stdout).verdicts).toContainEqual({
+    expect(parseReport(stdout).verdicts).toContainEqual({
       ...{ check: 'archives', level: 'blocker', node: two.node },
       message: expect.stringContaining(`${path} cannot be unpacked: incorrect header check`),
     });
@@ -266,6 +267,6 @@ withLab('trixie', 'backup, restore and definitions of a cluster', (lab) => {
       ...{ code: 0, after: { [one.node]: 2, [two.node]: 2 }, leaderless: [] },
       moved: Array(2).fill({ from: one.node, to: two.node }),
     });
-    expect(JSON.parse((await run('rebalance-leaders', '--yes')).stdout)).toMatchObject({ moves: [] });
+    expect(JSON.parse((await run('rebalance-leaders', '--yes')).stdout)).toMatchObject({ moved: [] });
   });
 });

@@ -3,6 +3,7 @@ import type { RunEvent } from '../../src/runs/records/event.ts';
 import type { LabHost } from '../lab/lab-host.ts';
 import { until } from '../lab/until.ts';
 import { withLab } from '../lab/with-lab.ts';
+import { parseReport } from '../output/parse-report.ts';
 import { runsTier } from '../runner/tiers.ts';
 import { countMessages, publishAll } from '../traffic/messages-kept.ts';
 import { expectDone, runAndAct } from '../upgrade-hosts/run-with-fault.ts';
@@ -118,7 +119,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
     await Promise.all(['plain-1', 'plain-2'].map((name) => queue(three, 'PUT', name, 'classic')));
     // The replicas of the node that was drained may still be behind.
     const hasMajority = async () =>
-      !(await operator.run('remove-node', 'plan', three.node)).stdout.includes('"majority","level":"blocker"');
+      !/"majority",\s*"level": "blocker"/.test((await operator.run('remove-node', 'plan', three.node)).stdout);
     await until('all replicas to be there', hasMajority);
     const blocked = blockersOf(await operator.run('remove-node', three.node, '--yes'));
     expect(blocked).toMatchObject([{ check: 'only-copy', node: three.node, override: 'queue-loss' }]);
@@ -130,7 +131,7 @@ withLab('trixie', 'one node of a cluster', (lab) => {
 
   test('remove-node: resumes after a kill, and leaves no trace of the node', async () => {
     await operator.awaitUnblocked('remove-node', 'plan', three.node);
-    const { afterwards } = JSON.parse((await operator.run('remove-node', 'plan', three.node)).stdout);
+    const { afterwards } = parseReport((await operator.run('remove-node', 'plan', three.node)).stdout);
     expect(afterwards).toMatchObject({
       membersBefore: [one.node, two.node, three.node].toSorted(),
       ...{ membersAfter: [one.node, two.node].toSorted(), noMajorityToSpare: { names: kept } },

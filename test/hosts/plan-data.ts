@@ -1,6 +1,7 @@
 import type { StoredVerdict } from '../../src/checks/preflight/verdict.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { LabHost } from '../lab/lab-host.ts';
+import { parseReport } from '../output/parse-report.ts';
 import { publishAll } from '../traffic/messages-kept.ts';
 import { asAdministrator } from './as-administrator.ts';
 import { toolSays } from './states.ts';
@@ -34,7 +35,7 @@ export function verdictsIn({
   readonly stdout: string;
   readonly stderr: string;
 }): readonly StoredVerdict[] {
-  const { verdicts } = JSON.parse(stdout || '{}') as { verdicts?: StoredVerdict[] };
+  const { verdicts } = parseReport(stdout || '{}') as { verdicts?: StoredVerdict[] };
   if (verdicts === undefined) throw new Error(`no plan: ${stdout}${stderr}`);
   return verdicts;
 }

@@ -36,7 +36,8 @@ withLab('trixie', 'queues, exchanges, bindings and messages over HTTP', (lab: ()
   const json = async (...argv: string[]) => {
     const { code, stdout, stderr } = await run(...argv, '--json');
     expect({ argv, code, stderr }).toEqual({ argv, code: 0, stderr: notes(argv) });
-    return JSON.parse(stdout) as readonly Record<string, unknown>[];
+    const answer = JSON.parse(stdout);
+    return (answer.matches ?? answer) as readonly Record<string, unknown>[];
   };
   const seen = (path: string) => http('GET', `${path.replace('VHOST', encodeURIComponent(vhost))}`);
   const done = async (...argv: string[]) =>

@@ -12,6 +12,7 @@ import { api } from '../api/servers.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { LabHost } from '../lab/lab-host.ts';
 import { withLab } from '../lab/with-lab.ts';
+import { parseReport } from '../output/parse-report.ts';
 import { runsTier } from '../runner/tiers.ts';
 import { type AsAdministrator, asAdministrator } from './as-administrator.ts';
 import { Operator } from './operator.ts';
@@ -176,7 +177,8 @@ function conversion(lab: () => Lab): void {
     for (const name of ['orders.new', 'bare']) await declare(vhost, name);
     const before = await http('GET', `definitions/${vhost}`);
     const planning = (...words: string[]) => operator.run('migrate-queues', 'plan', '-p', vhost, ...words);
-    const [plan]: [VhostPlan] = JSON.parse((await planning('--json', '--api-only')).stdout).vhosts;
+    const [plan]: [Omit<VhostPlan, 'copies'> & { copies: (VhostPlan['copies'][number] & { applyTo: string })[] }] =
+      parseReport((await planning('--json', '--api-only')).stdout).vhosts;
     expect(await http('GET', `definitions/${vhost}`)).toEqual(before);
     expect(plan.queues.map(({ outcome }) => outcome)).toEqual(['converted', 'converted', 'converted']);
 
@@ -187,7 +189,8 @@ function conversion(lab: () => Lab): void {
           'orders.bystander': 'low',
           ...Object.fromEntries(plan.queues.map((queue) => [queue.name, queue[when].policy])),
         });
-    for (const copy of plan.copies) await http('PUT', `${copy.kind}/${vhost}/${copy.name}`, copy);
+    for (const { applyTo, ...copy } of plan.copies)
+      await http('PUT', `${copy.kind}/${vhost}/${copy.name}`, { ...copy, 'apply-to': applyTo });
     await expectPolicies('before');
     for (const queue of plan.queues) {
       await http('DELETE', `queues/${vhost}/${encodeURIComponent(queue.name)}`);

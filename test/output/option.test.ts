@@ -183,9 +183,27 @@ it.each([
   ['list_queues -o wide --formatter csv', 'combined with --formatter'],
   ['health -o json --nagios', 'combined with --nagios'],
   ['watch -o markdown', 'prints a stream'],
+  ['diff-definitions a.json b.json --formatter csv', 'cannot use --formatter csv'],
+  ['rolling-restart plan --formatter table', 'cannot use --formatter table'],
+  ['doctor --json -o json', 'combined with --json'],
+  ['doctor --json --nosuch', '{"result":"error","code":64'],
   ['observer -o json', 'has no --output'],
 ])('refuses %s', async (line, message) => {
   const { code, stdout, stderr } = await run(line.split(' '));
   expect(stdout + stderr).toContain(message);
   expect(code).toBe(line.includes('nagios') ? 3 : 64);
+});
+
+it.each([
+  ['settings', '--json', 'json'],
+  ['settings', '--formatter=json', 'json'],
+  ['settings', '--formatter=json_stream', 'ndjson'],
+  ['completion bash', '--json', 'json'],
+])('%s %s prints what --output %s prints', async (line, option, format) => {
+  const ran = await run([...line.split(' '), option]);
+  expect(ran).toEqual({ ...(await run([...line.split(' '), '-o', format])), code: 0 });
+});
+
+it('a table of a command without a node tool takes any formatter', async () => {
+  expect((await run(['settings', '--formatter', 'csv'])).stdout).toMatch(/^"node","setting"/);
 });

@@ -1,9 +1,9 @@
 import { Ajv, type ValidateFunction } from 'ajv';
 import { expect } from 'vitest';
+import { isOwnCommand } from '../../src/cli/declaration/command-syntax.ts';
 import { splitCommandLine } from '../../src/cli/parsing/bridge.ts';
 import { parseInput } from '../../src/cli/parsing/parse.ts';
 import { answerOf, outputSchema, type SchemaPart } from '../../src/output/catalogue.ts';
-import { formatOutput } from '../../src/output/print-output.ts';
 import { table } from '../cli/world.ts';
 import { definitionOf } from '../surface/snapshot.ts';
 
@@ -21,18 +21,17 @@ export function parseValid(text: string, command: string, part: SchemaPart = 'an
   return data;
 }
 
-/** Converts a command's --json output as `-o json` does. Expects the result to match the schema and keep every key. */
-export async function expectRegularOutput(argv: readonly string[], stdout: string, code: number): Promise<void> {
+/** Expects the --json output of one of rabbitctl's own commands to match its schema, and to omit no key. */
+export async function expectRegularOutput(
+  argv: readonly string[],
+  ran: Record<'stdout' | 'stderr', string>,
+): Promise<void> {
   const { name = '', argv: words } = splitCommandLine(argv, table);
-  const answer = answerOf(definitionOf(name), await parseInput(definitionOf(name), name, words));
-  const printed = { stdout: '', stderr: '' };
-  const recorded = formatOutput(
-    { kind: 'passed', start: async (sink) => Promise.resolve(sink('stdout', Buffer.from(stdout))).then(() => code) },
-    { format: 'json', answer, columns: [], tableHeaders: true },
-  );
-  await recorded.start((stream, chunk) => {
-    printed[stream] += Buffer.from(chunk).toString();
-  });
-  expect(printed.stderr, argv.join(' ')).not.toContain('--output omits');
-  parseValid(printed.stdout, name);
+  const command = definitionOf(name);
+  if (!isOwnCommand(command)) return;
+  const { kind } = answerOf(command, await parseInput(command, name, words));
+  expect(ran.stderr, argv.join(' ')).not.toContain('--output omits');
+  if (kind !== 'run' && kind !== 'stream') parseValid(ran.stdout, name);
+  // A killed command may end within a line.
+  else for (const line of ran.stdout.split('\n').slice(0, -1)) parseValid(line, name, 'line');
 }

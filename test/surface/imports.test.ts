@@ -197,6 +197,8 @@ const entries: Readonly<Record<string, readonly string[]>> = {
 
 /** The files that every folder may import. */
 const forAll = [
+  'output/answers/',
+  'output/report.ts',
   'system/account.ts',
   'text/advice.ts',
   'text/first-few.ts',

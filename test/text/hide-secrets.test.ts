@@ -6,7 +6,7 @@ import { fieldsText } from '../../src/definitions/differences.ts';
 import { DataError } from '../../src/errors.ts';
 import { errorText } from '../../src/format/error-text.ts';
 import { errorLine } from '../../src/output/print-output.ts';
-import { planJson } from '../../src/runs/progress/plan-text.ts';
+import { planJson } from '../../src/runs/progress/plan-json.ts';
 import {
   hideInArgument,
   hideInJson,

@@ -2,6 +2,7 @@ import { expect } from 'vitest';
 import type { StoredVerdict } from '../../src/checks/preflight/verdict.ts';
 import type { Plan } from '../../src/runs/records/plan.ts';
 import type { LabHost } from '../lab/lab-host.ts';
+import { parseReport } from '../output/parse-report.ts';
 import { shellOn } from './trial-node.ts';
 import { toldBy, type UpgradeOperator } from './upgrade-operator.ts';
 
@@ -9,7 +10,7 @@ import { toldBy, type UpgradeOperator } from './upgrade-operator.ts';
 export async function planOf(operator: UpgradeOperator, command: string, ...options: readonly string[]) {
   const { stdout, stderr } = await operator.run(command, 'plan', ...options);
   if (stdout === '') throw new Error(stderr);
-  const plan = JSON.parse(stdout) as Plan & { verdicts: StoredVerdict[] };
+  const plan = parseReport(stdout) as Plan & { verdicts: StoredVerdict[] };
   const said = (wanted: StoredVerdict['level']) =>
     plan.verdicts.flatMap(({ level, message }) => (level === wanted ? message : [])).join('\n');
   return { ...plan, said };

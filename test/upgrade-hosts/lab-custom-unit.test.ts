@@ -41,9 +41,9 @@ withOwnLab({ suite: 'trixie', hosts: 3, prefix: 'cu' }, 'a rolling upgrade of a 
     await withKeptMessages(lab(), ['quorum'], async () => {
       const { node } = pausedIn(await upgradeTo(versions.broken), 'install');
       const { nodes } = JSON.parse((await operator.run('rolling-upgrade', 'status')).stdout);
-      const { wayBack } = nodes.find(({ name }: { name: string }) => name === node);
+      const { way_back } = nodes.find(({ name }: { name: string }) => name === node);
       // apt-get asks before a downgrade.
-      for (const argv of wayBack) outputOf(argv.join(' '), await firstHost(lab()).run(argv, { input: 'y\n' }));
+      for (const argv of way_back) outputOf(argv.join(' '), await firstHost(lab()).run(argv, { input: 'y\n' }));
       await expectOwnUnitOn(versions.present);
       const aborted = await operator.run('rolling-upgrade', 'abort', '--yes');
       expect(aborted.code, toldBy(aborted)).toBe(76);

@@ -58,8 +58,8 @@ withLab('trixie', 'a broker that does not start after its upgrade', (lab) => {
     const node = status.nodes.find(({ name }: { name: string }) => name === first?.node);
     expect(status).toMatchObject({ standing: 'paused', state: 'start', node: first?.node });
     expect(node).toMatchObject({ standing: 'half-way', installed: later, service: 'inactive' });
-    expect(JSON.stringify(node.wayBack)).toContain(`rabbitmq-server=${versions.present}`);
-    expect(node.wayBack.at(-1)).toEqual(['systemctl', 'start', 'rabbitmq-server.service']);
+    expect(JSON.stringify(node.way_back)).toContain(`rabbitmq-server=${versions.present}`);
+    expect(node.way_back.at(-1)).toEqual(['systemctl', 'start', 'rabbitmq-server.service']);
   });
 
   test('abort restores packages and data, and all nodes serve', async () => {

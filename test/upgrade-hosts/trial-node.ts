@@ -9,6 +9,7 @@ import { packagesOf, patchedPackages, presentPackages, versionIn } from '../lab/
 import { reportToStderr } from '../lab/report.ts';
 import { publish } from '../lab/repository.ts';
 import { until } from '../lab/until.ts';
+import { parseReport } from '../output/parse-report.ts';
 
 /** Gives the hosts of a trixie lab a repository with forky's RabbitMQ, and returns that package's version. */
 export async function offerLaterRelease(lab: Lab): Promise<string> {
@@ -26,7 +27,7 @@ export async function planTrial(
   const child = operator.start('rolling-upgrade', 'plan', '--trial', '--json', '--to', to, ...options);
   const [stdout, stderr] = await Promise.all([child.stdout.toArray(), child.stderr.toArray()]);
   if (stdout.length === 0) throw new Error(stderr.join(''));
-  const { verdicts } = JSON.parse(Buffer.concat(stdout).toString()) as { verdicts: StoredVerdict[] };
+  const { verdicts } = parseReport(Buffer.concat(stdout).toString()) as { verdicts: StoredVerdict[] };
   return verdicts.filter(({ check }) => check === 'trial');
 }
 

@@ -8,6 +8,7 @@ import { writeConfig } from '../hosts/config-file.ts';
 import { localEnvironment } from '../hosts/operator.ts';
 import type { Lab } from '../lab/lab.ts';
 import { until } from '../lab/until.ts';
+import { parseReport } from '../output/parse-report.ts';
 import { runsTier } from '../runner/tiers.ts';
 
 export interface Ran {
@@ -42,7 +43,7 @@ export class UpgradeOperator {
       const ran = await ended;
       // Only the sweeps validate each answer against the `-o json` schema, because loading the commands takes seconds.
       if (runsTier('all') && ran.stdout !== '')
-        await (await import('../output/schemas.ts')).expectRegularOutput(argv, ran.stdout, ran.code);
+        await (await import('../output/schemas.ts')).expectRegularOutput(argv, ran);
       return ran;
     } finally {
       clearTimeout(tooLate);
@@ -72,8 +73,8 @@ export class UpgradeOperator {
       const lines = line.split('\n');
       line = lines.pop() ?? '';
       // Reports and lists are JSON too, but they are not events.
-      for (const whole of lines.filter((text) => text.startsWith('{"version":1,"time"'))) {
-        const event = JSON.parse(whole) as RunEvent;
+      for (const whole of lines.filter((text) => text.startsWith('{"version":1,"time":"'))) {
+        const event = parseReport(whole) as RunEvent;
         events.push(event);
         onEvent?.(event, child);
       }

@@ -65,3 +65,6 @@ export function usageLine(name: string, command: CommandClass): string {
 /** Shows a switch that is on by default in its negated form: `no-table-headers`. */
 export const displayedFlagName = (name: string, spec: Flag | undefined): string =>
   spec?.type === 'boolean' && spec.default === true ? `no-${name}` : name;
+
+/** True if no node tool has the command or answers it, so that its only JSON is that of --output. */
+export const isOwnCommand = ({ tool, takesOutput }: CommandClass): boolean => tool === undefined && takesOutput;

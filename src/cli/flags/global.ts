@@ -53,7 +53,7 @@ export const globalFlags = {
   'accept-new-host-keys': rabbitctlOnly(optionalFlag('add unknown SSH host keys to known_hosts')),
   retry: duration('during an outage, repeat reads and unsent writes for this long: 30s, 5m', undefined),
   'api-only': rabbitctlOnly(optionalFlag('use only HTTP: run nothing on the machines')),
-  json: rabbitctlOnly(flag('short for --formatter json')),
+  json: rabbitctlOnly(flag('as -o json; for node tool commands, --formatter json')),
   color: rabbitctlOnly({ ...flag('no colours'), default: true }),
   pager: rabbitctlOnly({ ...flag('no pager for long lists and help'), default: true }),
   yes: rabbitctlOnly(flag('answer yes to every question')),

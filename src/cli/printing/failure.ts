@@ -23,6 +23,7 @@ export async function reportFailure(
   proc: CliProcess,
   argv: readonly string[],
   node?: string,
+  isOwnCommand = false,
 ): Promise<number> {
   const unexplained = thrown instanceof CliError ? undefined : localFailure(thrown);
   const error = withQuotingHint(unhandledFileError(thrown) ?? unexplained ?? thrown, argv);
@@ -32,13 +33,13 @@ export async function reportFailure(
     input === undefined
       ? /(?:^| )(?:--output[ =]|-[qsl]*o[ =]?)(\w+)/.exec(options.join(' '))?.[1]
       : input.flags.output;
-  if (output === 'json' || output === 'ndjson' || output === 'yaml') {
+  const json = input === undefined ? argvRequestsJson(options) : wantsJson(input);
+  if (output === 'json' || output === 'ndjson' || output === 'yaml' || (json && isOwnCommand)) {
     const { errorLine } = await import('../../output/print-output.ts');
     proc.stderr.write(errorLine(error, { stack: input?.flags['print-stacktrace'] ?? false, ...(node && { node }) }));
     return exitCode(error, false);
   }
   const { errorText } = await import('../../format/error-text.ts');
-  const json = input === undefined ? argvRequestsJson(options) : wantsJson(input);
   const colour = wantsColour(proc.stderr, proc.env, input?.flags.color ?? !options.includes('--no-color'));
   const text = errorText(error, {
     json,

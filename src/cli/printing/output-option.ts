@@ -1,9 +1,11 @@
 import { UsageError } from '../../errors.ts';
+import { isJson, requireFormatter } from '../../format/formatter.ts';
 import { answerOf } from '../../output/catalogue.ts';
 import { formatOutput } from '../../output/print-output.ts';
 import type { Answer } from '../../output/shapes/shape.ts';
 import { isTable, type OutputFormat } from '../../output/writers.ts';
 import type { CommandClass } from '../declaration/command.ts';
+import { requestedFormatter } from '../flags/global.ts';
 import type { ParsedInput } from '../parsing/parse.ts';
 import type { OutputPlan } from './output-plan.ts';
 
@@ -37,6 +39,29 @@ export function withOutput(
     toolOptions: toolOptions(answer),
     print: (result, facts) => plan.print(formatOutput(result, request), facts),
   };
+}
+
+/**
+ * For a command that no node tool has: turns --json into --output, with one line for each event of a stream or a run.
+ * Throws UsageError for another formatter, unless the command prints a table or only succeeds.
+ */
+export function withOwnFormat(command: CommandClass, name: string, input: ParsedInput): ParsedInput {
+  const { flags } = input;
+  // `withOutput` refuses both together.
+  if (flags.output !== undefined) return input;
+  const formatter = requestedFormatter(flags) ?? '';
+  requireFormatter(formatter);
+  const { kind, shape } = answerOf(command, input);
+  if (isJson(formatter)) {
+    if ('nagios' in flags && flags.nagios === true)
+      throw new UsageError('--json cannot be combined with --nagios', { hint: 'Omit one of them.' });
+    const output = kind === 'stream' || kind === 'run' || formatter === 'json_stream' ? 'ndjson' : 'json';
+    return { ...input, flags: { ...flags, output, json: false, formatter: undefined } };
+  }
+  if (kind === 'rows' || !command.hasData || 'matches' in Object(shape.schema.properties)) return input;
+  throw new UsageError(`${name} does not print a table here, so it cannot use --formatter ${formatter}`, {
+    hint: `Omit --formatter, or use --output ${kind === 'stream' ? 'ndjson, json or yaml' : 'json, yaml, csv or markdown'}.`,
+  });
 }
 
 function conflictingOption(command: CommandClass, { flags }: ParsedInput): string | undefined {

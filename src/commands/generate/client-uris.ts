@@ -3,9 +3,11 @@ import { httpTo } from '../../cli/declaration/access.ts';
 import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { DataError } from '../../errors.ts';
-import { type Result, value } from '../../format/result.ts';
+import type { Result } from '../../format/result.ts';
 import { clusterServices } from '../../generate/cluster-services.ts';
 import { describeDownNodes, fileResult, formatEndpoint } from '../../generate/file-text.ts';
+import type { clientUris } from '../../output/answers/reports.ts';
+import { asReport, reportResult } from '../../output/report.ts';
 
 export default class GenerateClientUris extends BaseCommand<typeof GenerateClientUris> {
   static override readonly section = 'whole_cluster';
@@ -63,7 +65,7 @@ async function runClientUris({ cluster, flags, outputFormat, note }: ClientUrisC
   const uris = addresses.map(
     (address) => `${protocol}://${login}${address.replace('%', '%25')}/${percentEncoded(flags.vhost)}`,
   );
-  if (outputFormat !== 'text') return value({ uris, addresses });
+  if (outputFormat !== 'text') return reportResult<typeof clientUris>(asReport({ uris, addresses }));
   const texts = { lines: uris.join('\n'), comma: uris.join(','), addresses: addresses.join(',') };
   return fileResult(`${texts[flags.format]}\n`);
 }

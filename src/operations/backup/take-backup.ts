@@ -3,6 +3,8 @@ import { messageOf } from '../../checks/finding.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CheckFailed } from '../../errors.ts';
 import { counted } from '../../format/prose.ts';
+import type { backupPlan, takenBackup } from '../../output/answers/operations.ts';
+import { asReport } from '../../output/report.ts';
 import {
   assertEmptyDirectory,
   definitionsFile,
@@ -45,7 +47,10 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   };
   const manifest = await take().catch((error: unknown) => removeFailedBackup(directory, isNew, error));
   for (const warning of folderVerdicts(options)) console.print(`Warning: ${messageOf(warning)}\n`);
-  if (json) console.printJson({ version: 1, directory, manifest });
+  // Only a cold backup records replicas.
+  const nodes = manifest.nodes.map(({ replicas, replicaFolders, ...node }) => node);
+  if (json)
+    console.printJson<typeof takenBackup>(asReport({ version: 1, directory, manifest: { ...manifest, nodes } }));
   else console.print(`${backupText(directory, manifest)}${await leftOutText(cluster, directory, manifest)}\n`);
   return 0;
 }
@@ -61,7 +66,7 @@ export async function planBackup(console: RunConsole, options: RunOptions, json:
     members.map(async (member) => ({ name: member.name, ...(await listFilesToBackUp(member, withSecrets)) })),
   );
   if (json) {
-    console.printJson({ version: 1, directory, nodes });
+    console.printJson<typeof backupPlan>(asReport({ version: 1, directory, nodes }));
     return 0;
   }
   const lines = nodes.map(({ name, files, leftOut }) => {

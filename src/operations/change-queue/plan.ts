@@ -1,8 +1,11 @@
 import { parseJson } from '../../api/json.ts';
 import type { Queue } from '../../api/queues.ts';
+import type { Verdict } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunNodes } from '../../cluster/stored-runs/member.ts';
 import { CheckFailed, DataError } from '../../errors.ts';
+import type { changePlan } from '../../output/answers/operations.ts';
+import { asReport, type Report } from '../../output/report.ts';
 import { convertVhost, type EffectivePolicy, typeOfQueue } from '../../queues/quorum/convert.ts';
 import { currentPolicy, withDefaults } from '../../queues/quorum/policies.ts';
 import type { Settings } from '../../queues/quorum/settings.ts';
@@ -10,7 +13,7 @@ import { policyDefinitionOf } from '../../queues/rules/policy.ts';
 import type { PlanResult } from '../../runs/engine/procedure.ts';
 import { waysToCount } from '../../runs/migration/direct-counts.ts';
 import { keptQueues } from '../../runs/migration/plan/kept-queues.ts';
-import { isTemporary, type Migration, readMigrations } from '../../runs/migration/plan/record.ts';
+import { isTemporary, type Migration, parseMigration, readMigrations } from '../../runs/migration/plan/record.ts';
 import { measureRoundTrip, referenceSpeed, totalOf } from '../../runs/migration/plan/speed.ts';
 import { takeMigrationSurvey, type VhostSurvey } from '../../runs/migration/plan/survey.ts';
 import { haveSameArguments, involvesQuorum, withType } from '../../runs/migration/plan/targets.ts';
@@ -18,6 +21,7 @@ import { outageSeconds, type PlannedQueue, planVhost, type VhostPlan } from '../
 import { reachesAmqp } from '../../runs/migration/ready-counts.ts';
 import { planOf } from '../../runs/migration/run-plan.ts';
 import { unfinishedError } from '../../runs/migration/status.ts';
+import { planOutline } from '../../runs/progress/plan-json.ts';
 import { commandToType } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { changeVerdicts, refusalOf } from './checks.ts';
@@ -65,6 +69,31 @@ export async function planChange(
     plan: { ...planOf(cluster, members, options, migration), details: changeLines(plan, predict(true)) },
     verdicts: await changeVerdicts(cluster, survey, vhost, plan, refused, options.overrides),
   };
+}
+
+/** Returns the answer of `plan`. The stored plan has its work as JSON text. */
+export function changeJson(plan: ChangePlan, verdicts: readonly Verdict[]): Report<typeof changePlan> {
+  const { vhost, predictedSeconds, queues } = parseMigration(plan.task);
+  const changed = queues.filter(({ outcome }) => outcome !== 'stays');
+  return asReport({
+    ...planOutline(plan, verdicts),
+    vhost,
+    outage_seconds: predictedSeconds,
+    queues: changed.map(({ name, types, messages, bytes, oldArguments, arguments: args, before, after }) => {
+      return {
+        name,
+        old_type: types?.from,
+        type: types?.to,
+        messages,
+        bytes,
+        oldArguments,
+        arguments: args,
+        before,
+        after,
+      };
+    }),
+    kept: queues.filter(({ outcome }) => outcome === 'stays').map(({ name }) => name),
+  });
 }
 
 /** Returns the targets of the selected queues that differ from what was asked, and the queues that cannot have one. Pure. */

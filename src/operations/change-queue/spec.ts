@@ -5,7 +5,7 @@ import { clusterLock } from '../../runs/lock/lock-kind.ts';
 import { migrateQueues } from '../../runs/migration/procedure.ts';
 import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
 import { type ChangeFlags, type ChangePlan, changeOptionsOf } from './options.ts';
-import { planChange } from './plan.ts';
+import { changeJson, planChange } from './plan.ts';
 import { changeTexts } from './texts.ts';
 
 /** A change is a migration in place whose plan gives each queue another target. */
@@ -23,6 +23,7 @@ export const changeQueueSpec: OperationSpec<ChangePlan, ChangeFlags> = {
   lock: clusterLock,
   nodes: openAllMembers,
   texts: changeTexts,
+  planJson: changeJson,
   procedure: { ...migrateQueues, plan: planChange },
   resumeReads: ['vhost'],
 };

@@ -4,7 +4,9 @@ import type { Hop } from '../../checks/upgrade/path.ts';
 import { type Paint, painter, type StreamColours } from '../../format/colours.ts';
 import { counted, folded } from '../../format/prose.ts';
 import type { Result } from '../../format/result.ts';
-import { visible, visibleJson, visibleLines } from '../../format/visible.ts';
+import { visible, visibleLines } from '../../format/visible.ts';
+import type { upgradeCheck } from '../../output/answers/reports.ts';
+import { asReport, type Report as Checked } from '../../output/report.ts';
 import { commandToType } from '../../text/advice.ts';
 import { andMore } from '../../text/first-few.ts';
 import { type Facts, hopName } from './facts.ts';
@@ -73,13 +75,22 @@ export function reportResult(
     start: async (sink) => {
       const text =
         outputFormat === 'json'
-          ? visibleJson(JSON.stringify(report, null, 2))
+          ? JSON.stringify(reportJson(report))
           : folded(reportText(report, painter(colour.stdout)));
       await sink('stdout', Buffer.from(`${text}\n`));
       return report.blocked ? 69 : 0;
     },
   };
 }
+
+const reportJson = (report: Report): Checked<typeof upgradeCheck> =>
+  asReport({
+    ...report,
+    findings: report.findings.map((one) => ({
+      ...one,
+      objects: one.objects.map(({ shortLived, ...subject }) => subject),
+    })),
+  });
 
 function reportText({ from, to, hops, blocked, findings, not_checked, passed }: Report, paint: Paint): string {
   const ofLevel = (level: Verdict['level']) => {

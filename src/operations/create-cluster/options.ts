@@ -2,8 +2,7 @@ import { resolve } from 'node:path';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { UsageError } from '../../errors.ts';
 import { checkErlang, definedFields, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
-import type { Plan } from '../../runs/records/plan.ts';
-import { withInstall } from '../add-node/options.ts';
+import { type AddNodePlan, withInstall } from '../add-node/options.ts';
 
 export interface CreationFlags extends OperationFlags {
   readonly install?: boolean;
@@ -30,7 +29,7 @@ export interface CreationOptions extends RunOptions {
   readonly guestPasswordFile?: string;
 }
 
-export interface CreationPlan extends Plan {
+export interface CreationPlan extends AddNodePlan {
   readonly options: CreationOptions;
 }
 

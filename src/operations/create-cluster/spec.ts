@@ -1,8 +1,10 @@
+import { asReport } from '../../output/report.ts';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
 import { installStates } from '../../runs/install/steps.ts';
 import { clusterLock } from '../../runs/lock/lock-kind.ts';
 import { lockOnceInstalled } from '../../runs/lock/part-time-lock.ts';
 import { joinOverrides, joinStates } from '../../runs/membership/join-steps.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
 import { openChangingMembers } from '../../runs/reach/open-run-nodes.ts';
 import { type CreationFlags, type CreationPlan, creationOptionsOf } from './options.ts';
 import { createCluster } from './procedure.ts';
@@ -30,6 +32,7 @@ export const createClusterSpec: NodeOperationSpec<CreationPlan, CreationFlags> =
   localFiles: ['definitions', 'adminPasswordFile', 'guestPasswordFile'],
   lock: { ...clusterLock, open: (run) => lockOnceInstalled(clusterLock.open(run), run.cluster) },
   texts: creationTexts,
+  planJson: (plan, verdicts) => planJson(plan, verdicts, asReport({ replicasMissing: plan.replicasMissing })),
   procedure: createCluster,
   // The first node is the cluster that the others join.
   nodes: (cluster, options) => openChangingMembers(cluster, { ...options, nodes: options.nodes?.slice(1) ?? [] }),

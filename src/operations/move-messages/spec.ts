@@ -1,5 +1,7 @@
 import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import { asReport } from '../../output/report.ts';
 import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
 import { openOutsiders } from '../../runs/reach/open-members.ts';
 import { lockOfOpenMove, readMemberNames } from './lock.ts';
 import { type MoveFlags, type MovePlan, moveRunOptionsOf } from './options.ts';
@@ -20,6 +22,7 @@ export const moveMessagesSpec: OperationSpec<MovePlan, MoveFlags> = {
     outsiders: [],
   }),
   texts: moveTexts,
+  planJson: (plan, verdicts) => planJson(plan, verdicts, asReport({ move: plan.move })),
   procedure: moveMessages,
   resumeReads: ['amqp-url', 'vhost'],
 };

@@ -1,6 +1,8 @@
 import { allowing, type DeclaredOverrides } from '../../cluster/stored-runs/run-options.ts';
+import { asReport } from '../../output/report.ts';
 import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
 import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
 import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
 import { type OpenCluster, type VhostMoveFlags, type VhostMovePlan, vhostMoveOptionsOf } from './options.ts';
 import { moveVhost } from './procedure.ts';
@@ -37,6 +39,7 @@ export const moveVhostSpec = (openCluster: OpenCluster): OperationSpec<VhostMove
   lock: clusterLock,
   nodes: openAllMembers,
   texts: vhostMoveTexts,
+  planJson: (plan, verdicts) => planJson(plan, verdicts, asReport({ vhostMove: plan.vhostMove })),
   procedure: moveVhost(openCluster),
   resumeReads: ['amqp-url', 'to-amqp-url', 'vhost', 'to', 'hook-switch'],
 });

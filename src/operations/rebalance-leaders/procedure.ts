@@ -10,7 +10,9 @@ import { toolWords } from '../../cluster/tool-words.ts';
 import { CheckFailed, TimedOut, UsageError } from '../../errors.ts';
 import { counted } from '../../format/prose.ts';
 import type { Result } from '../../format/result.ts';
-import { visibleJson, visibleLines } from '../../format/visible.ts';
+import { visibleLines } from '../../format/visible.ts';
+import type { rebalanceOutcome, rebalancePlan } from '../../output/answers/operations.ts';
+import { asReport, type Report } from '../../output/report.ts';
 import { waitUntil } from '../../runs/engine/wait-until.ts';
 import { readClusterLock } from '../../runs/lock/read-lock.ts';
 import { lockedBy } from '../../runs/lock/run-lock.ts';
@@ -54,13 +56,14 @@ export function runRebalance(input: RebalanceCommandInput): Result {
     verbatim: true,
     start: async (sink) => {
       const print = (text: string) => sink('stdout', Buffer.from(visibleLines(text)));
-      const writeJson = (value: object) => sink('stdout', Buffer.from(`${visibleJson(printJson(value))}\n`));
+      const writeJson = (value: Report) => sink('stdout', Buffer.from(`${printJson(value)}\n`));
       const preview = await previewRebalance(cluster, flags);
       const hidden = await hiddenVhosts(cluster.api);
       if (hidden.length > 0) input.note(`Some queues are not checked: ${hiddenVhostsReason(hidden)}.`);
       const planOnly = args.action === 'plan';
       if (outputFormat !== 'json') await print(previewText(preview));
-      else if (planOnly || preview.moves.length === 0) await writeJson(previewJson(preview));
+      else if (planOnly) await writeJson(previewJson(preview));
+      else if (preview.moves.length === 0) await writeJson(unchangedJson(preview));
       if (preview.moves.length > 0) await assertNoDeadLetterFlow(input, preview);
       if (planOnly || preview.moves.length === 0) return 0;
       if (!(await input.confirm(confirmationText(preview)))) {
@@ -104,29 +107,32 @@ function skipRepeats(report: (reason: string) => void): (reason: string) => void
   };
 }
 
-function previewJson({ cluster, queues, nodes, most, moves, stuck }: RebalancePreview): object {
-  return {
+function previewJson({ cluster, queues, nodes, most, moves, stuck }: RebalancePreview): Report<typeof rebalancePlan> {
+  return asReport({
     version: 1,
     cluster,
     most,
-    decidedBy: 'server',
+    decided_by: 'server',
     nodes: countsOf(queues, nodes),
     moves: moves.map(moveJson),
     stuck: stuck.map(queueJson),
-  };
+  });
 }
 
-function outcomeJson({ before, after, nodes, moved }: RebalanceOutcome): object {
-  return {
+function outcomeJson({ before, after, nodes, moved }: RebalanceOutcome): Report<typeof rebalanceOutcome> {
+  return asReport({
     version: 1,
     before: countsOf(before, nodes),
     after: countsOf(after, nodes),
     moved: moved.map(moveJson),
     leaderless: after.filter(({ leader }) => leader === undefined).map(queueJson),
-  };
+  });
 }
 
-const countsOf = (queues: readonly QueueWithLeader[], nodes: readonly string[]): object =>
+const unchangedJson = ({ queues, nodes }: RebalancePreview): Report<typeof rebalanceOutcome> =>
+  asReport({ version: 1, before: countsOf(queues, nodes), after: countsOf(queues, nodes), moved: [] });
+
+const countsOf = (queues: readonly QueueWithLeader[], nodes: readonly string[]) =>
   Object.fromEntries(leadersByNode(queues, nodes));
 
 /** The rebalancing options from the command line. */

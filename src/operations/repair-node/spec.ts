@@ -1,8 +1,10 @@
 import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import { asReport } from '../../output/report.ts';
 import type { NodeOperationSpec } from '../../runs/engine/operation-spec.ts';
 import { joinOverrides } from '../../runs/membership/join-steps.ts';
 import { oneNode } from '../../runs/options/node-arguments.ts';
 import { runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
 import { openOutsiders } from '../../runs/reach/open-members.ts';
 import { openNamedApart } from '../../runs/reach/open-run-nodes.ts';
 import { repairLock } from './lock.ts';
@@ -38,6 +40,7 @@ export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   lock: repairLock,
   nodes: openNamedApart,
   texts: repairTexts,
+  planJson: (plan, verdicts) => planJson(plan, verdicts, asReport({ replicas: plan.replicas, copyIn: plan.copyIn })),
   procedure: repairNode,
   endsLinks: ({ options: { repair } }) =>
     repair === undefined || repairSteps[repair.remedy].some(({ state }) => state === 'stop'),

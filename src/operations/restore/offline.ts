@@ -3,8 +3,9 @@ import type { NodeProgress } from '../../checks/survey/survey.ts';
 import { readManifest } from '../../runs/backup-files/backup-directory.ts';
 import type { RunConsole } from '../../runs/engine/engine.ts';
 import { MachineLock } from '../../runs/lock/machine-lock.ts';
-import { planJson, planText } from '../../runs/progress/plan-text.ts';
-import { exitCodeOf, type RunEvent, type RunEventBody } from '../../runs/records/event.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
+import { planText } from '../../runs/progress/plan-text.ts';
+import { exitCodeOf, type RunEvent, type RunEventBody, verdictEvent } from '../../runs/records/event.ts';
 import { Journal, newRunId, runsOf } from '../../runs/records/journal.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { commandOnMachine, commandToType } from '../../text/advice.ts';
@@ -42,7 +43,9 @@ export async function restoreOffline(
     if (json && only) console.printJson(planJson(plan, verdicts));
     else console.print(`${planText(restoreSpec, plan, verdicts)}\n`);
     if (verdicts.some(({ level }) => level === 'blocker')) {
-      if (!only && json) console.printJson(planJson(plan, verdicts));
+      if (only || !json) return 69;
+      for (const event of [...verdicts.map(verdictEvent), { event: 'ended', outcome: 'blocked' }])
+        console.screen.write(`${JSON.stringify({ version: 1, ...hideInReport(event) })}\n`);
       return 69;
     }
     if (only) return 0;
@@ -105,7 +108,7 @@ async function runJournaled(console: RunConsole, plan: RestorePlan, survey: Offl
   const emit = (body: RunEventBody) => {
     const event: RunEvent = { version: 1, time: new Date(clock.now()).toISOString(), run, ...hideInReport(body) };
     journal.write(event);
-    if (console.renderer === 'ndjson') console.printJson(event);
+    if (console.renderer === 'ndjson') console.screen.write(`${JSON.stringify(event)}\n`);
   };
   try {
     emit({ event: 'started', kind: 'restore', cluster: plan.cluster, nodes: [...progress.keys()], resumed: false });

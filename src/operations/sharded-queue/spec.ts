@@ -1,6 +1,8 @@
 import { allowing } from '../../cluster/stored-runs/run-options.ts';
+import { asReport } from '../../output/report.ts';
 import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
 import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
 import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
 import { declareShardedQueue } from './declare.ts';
 import { deleteShardedQueue } from './delete.ts';
@@ -16,6 +18,7 @@ export const declareShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags>
   lock: clusterLock,
   nodes: openAllMembers,
   texts: declarationTexts,
+  planJson: (plan, verdicts) => planJson(plan, verdicts, asReport({ sharded: plan.sharded })),
   procedure: declareShardedQueue,
 };
 
@@ -28,5 +31,6 @@ export const deleteShardedQueueSpec: OperationSpec<ShardingPlan, ShardingFlags> 
   lock: clusterLock,
   nodes: openAllMembers,
   texts: deletionTexts,
+  planJson: (plan, verdicts) => planJson(plan, verdicts, asReport({ sharded: plan.sharded })),
   procedure: deleteShardedQueue,
 };

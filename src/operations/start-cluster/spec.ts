@@ -1,6 +1,8 @@
 import { nodeOverrides } from '../../cluster/stored-runs/run-options.ts';
+import { asReport } from '../../output/report.ts';
 import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { planJson } from '../../runs/progress/plan-json.ts';
 import { openMachines } from '../../runs/reach/open-run-nodes.ts';
 import type { StartPlan } from './after-restore.ts';
 import { startLock } from './lock.ts';
@@ -15,6 +17,8 @@ export const startClusterSpec: OperationSpec<StartPlan, OperationFlags> = {
   lock: startLock,
   nodes: openMachines,
   texts: startTexts,
+  planJson: (plan, verdicts) =>
+    planJson(plan, verdicts, asReport({ together: plan.together, restored: plan.restored })),
   procedure: startCluster,
   takesMembersOut: true,
   supersededBy: 'stop-cluster',

@@ -1,4 +1,3 @@
-import { printJson } from '../../api/json.ts';
 import { stopwatch, systemClock } from '../../async/clock.ts';
 import { explainFailedBoot } from '../../checks/facts/failed-boot.ts';
 import { isApplicationRunning } from '../../checks/facts/views.ts';
@@ -25,6 +24,8 @@ import {
   uncleanStop,
   unverifiedMessage,
 } from '../../machines/broker/broker-service.ts';
+import type { brokerState } from '../../output/answers/operations.ts';
+import { asReport, reportResult } from '../../output/report.ts';
 import { readLockIfUp } from '../../runs/lock/read-lock.ts';
 import { lockedBy } from '../../runs/lock/run-lock.ts';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
@@ -310,9 +311,7 @@ function brokerResult(
 ): Result {
   const { unit, runner } = probe;
   if (outputFormat === 'json')
-    return textResult(
-      `${printJson({ version: 1, node: name, state, ...(runner && { runner }), ...(unit && { unit }) })}\n`,
-    );
+    return reportResult<typeof brokerState>(asReport({ version: 1, node: name, state, runner, unit }));
   return textResult(`${name}: ${message}${unit === undefined ? '' : ` (${unit})`}\n`);
 }
 

@@ -1,13 +1,12 @@
-import { parseJson } from '../../api/json.ts';
-import type { Term } from '../../format/erlang/term.ts';
 import {
   type Answers,
   boolean,
   type CommandInput,
   each,
-  type Fields,
+  type Infer,
   integer,
   listOf,
+  type Members,
   mapOf,
   number,
   object,
@@ -24,17 +23,10 @@ import {
   type Variants,
 } from '../shapes/shape.ts';
 import { fieldsOf } from '../shapes/terms.ts';
-import { lockOwner } from './reports.ts';
+import { lockOwner, verdict } from './reports.ts';
 
 const packages = objects(each(text, 'name version'));
 const changes = objects(each(text, 'name from to'));
-const verdict = {
-  ...each(text, 'check level node message lasting override'),
-  ...each(texts, 'names settings'),
-  minor: orElse(boolean, false),
-  queues: objects({ ...each(text, 'vhost name type'), messages: integer }),
-  unchecked: orElse(boolean, false),
-};
 const afterwards = object({
   ...each(texts, 'members_before members_after'),
   needs_majority: boolean,
@@ -64,7 +56,7 @@ const ended = {
   afterwards,
 };
 
-const eventFields: Readonly<Record<string, Fields>> = {
+const eventFields = {
   started: { ...each(text, 'kind cluster target erlang'), nodes: texts, resumed: boolean },
   verdict,
   state: each(text, 'node state'),
@@ -77,6 +69,9 @@ const eventFields: Readonly<Record<string, Fields>> = {
   override: { ...each(text, 'override message'), queues: objects(each(text, 'vhost name')), findings: texts },
   ended,
 };
+
+/** The fields of each event, by its name. */
+export type EventShapes = Shape<{ readonly [Name in keyof typeof eventFields]: Members<(typeof eventFields)[Name]> }>;
 
 const events = new Map(
   Object.entries(eventFields).map(([name, fields]) => [
@@ -145,7 +140,7 @@ const options = object({
   commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
 });
 
-const plan = single('json', {
+export const planAnswer = single('json', {
   version: integer,
   blocked: boolean,
   cluster: text,
@@ -159,6 +154,7 @@ const plan = single('json', {
     erlang: packages,
     reasons: texts,
     settings: object({ path: text, changes }),
+    moved_data: object(each(text, 'directory flags_file')),
     had: object(each(texts, 'plugins listeners')),
   }),
   move: object({
@@ -195,7 +191,13 @@ const plan = single('json', {
   replicas: texts,
   ...each(text, 'put_stamp copy_in'),
   ...each(orElse(texts, []), 'members to_do details'),
-  together: orElse(boolean, false),
+  ...each(orElse(boolean, false), 'together members_unknown'),
+  streams: objects(each(text, 'vhost name')),
+  restored: object({ majority: texts, forced: text }),
+  keeps: object({
+    policies: objects({ ...each(text, 'vhost name pattern apply_to'), priority: number, definition: table }),
+    files: objects({ ...each(text, 'node path'), lines: texts }),
+  }),
   afterwards,
   verdicts: objects(verdict),
 });
@@ -216,79 +218,62 @@ const statusFields = {
 
 const effectivePolicy = object({ ...each(text, 'policy operator_policy'), definition: table });
 
-const changePlan = single(
-  'json',
-  {
-    version: integer,
-    blocked: boolean,
-    ...each(text, 'cluster vhost'),
-    outage_seconds: number,
-    queues: objects({
-      ...each(text, 'name old_type type'),
-      ...each(integer, 'messages bytes'),
-      ...each(table, 'old_arguments arguments'),
-      ...each(effectivePolicy, 'before after'),
-    }),
-    kept: texts,
-    details: orElse(texts, []),
-    verdicts: objects(verdict),
-  },
-  changeOfPlan,
-);
-
-/** The plan stores its work as JSON text. */
-function changeOfPlan(term: Term): Term {
-  const { version, blocked, cluster, task, details, verdicts } = fieldsOf(term);
-  const { vhost, predictedSeconds, queues } = fieldsOf(parseJson(String(task), true) as Term);
-  const all = (queues as readonly Term[]).map(fieldsOf);
-  const changed = all
-    .filter(({ outcome }) => outcome !== 'stays')
-    .map(({ name, types = null, messages, bytes, oldArguments, arguments: args, before, after }) => {
-      const { from, to } = fieldsOf(types);
-      return { name, old_type: from, type: to, messages, bytes, oldArguments, arguments: args, before, after };
-    });
-  const kept = all.filter(({ outcome }) => outcome === 'stays').map(({ name }) => name);
-  return {
-    version,
-    blocked,
-    cluster,
-    vhost,
-    outage_seconds: predictedSeconds,
-    queues: changed,
-    kept,
-    details,
-    verdicts,
-  } as Term;
-}
+export const changePlan = single('json', {
+  version: integer,
+  blocked: boolean,
+  ...each(text, 'cluster vhost'),
+  outage_seconds: number,
+  queues: objects({
+    ...each(text, 'name old_type type'),
+    ...each(integer, 'messages bytes'),
+    ...each(table, 'old_arguments arguments'),
+    ...each(effectivePolicy, 'before after'),
+  }),
+  kept: texts,
+  details: orElse(texts, []),
+  verdicts: objects(verdict),
+});
 
 const migrationStatusFields = {
   ...statusFields,
   queues: objects({ ...each(text, 'queue vhost name type'), messages: integer }),
 };
 
+const upgradeStatus = single('json', {
+  ...statusFields,
+  steps: objects(each(text, 'state title standing')),
+  part: object(migrationStatusFields),
+});
+
+const migrationStatus = single('json', migrationStatusFields);
+
+export type AnyStatus = Shape<Infer<typeof upgradeStatus.shape> & Infer<typeof migrationStatus.shape>>;
+
 const states = objects({ ...each(text, 'state began'), ...each(number, 'seconds waited') });
+
+export const runHistory = single('json', {
+  version: integer,
+  run: text,
+  title: text,
+  cluster: states,
+  warnings: texts,
+  notes: texts,
+  sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
+  nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
+  applications,
+  part_of: partOf,
+  parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }),
+});
 
 const variants = {
   run: { kind: 'run', source: 'json', shape: event },
-  plan,
+  plan: planAnswer,
   status: single('json', statusFields),
   history: rows('json', {
     ...each(optionalText, 'run started kind cluster target outcome reason'),
     ...each(integer, 'done nodes seconds'),
   }),
-  'history RUN': single('json', {
-    version: integer,
-    run: text,
-    title: text,
-    cluster: states,
-    warnings: texts,
-    notes: texts,
-    sittings: objects({ started: text, ended: object({ ...stamp, ...ended }), seconds: number }),
-    nodes: objects({ name: text, done: boolean, states, before: packages, after: packages }),
-    applications,
-    part_of: partOf,
-    parts: objects({ ...each(text, 'run title outcome'), step: integer, seconds: number }),
-  }),
+  'history RUN': runHistory,
 } satisfies Variants['variants'];
 
 /** The arguments of every operation begin with the action, if they name one. */
@@ -315,6 +300,30 @@ const leaders = mapOf(integer);
 const moves = objects(each(text, 'vhost name type from to'));
 const queues = objects(each(text, 'vhost name type leader'));
 
+export const takenBackup = single('json', { version: integer, directory: text, manifest });
+
+export const backupPlan = single('json', { version: integer, directory: text, nodes: objects(savedNode) });
+
+export const rebalanceOutcome = single('json', {
+  version: integer,
+  before: leaders,
+  after: leaders,
+  moved: moves,
+  leaderless: queues,
+});
+
+export const rebalancePlan = single('json', {
+  version: integer,
+  cluster: text,
+  most: integer,
+  decided_by: text,
+  nodes: leaders,
+  moves,
+  stuck: queues,
+});
+
+export const brokerState = single('json', { version: integer, ...each(text, 'node state runner unit') });
+
 /** The whole-cluster operations. */
 export const operationAnswers: Answers = {
   ...each(
@@ -324,25 +333,15 @@ export const operationAnswers: Answers = {
     move-vhost`,
   ),
   'change-queue': {
-    variants: { ...variants, plan: changePlan, status: single('json', migrationStatusFields) },
+    variants: { ...variants, plan: changePlan, status: migrationStatus },
     select,
   },
-  'rolling-upgrade': {
-    variants: {
-      ...variants,
-      status: single('json', {
-        ...statusFields,
-        steps: objects(each(text, 'state title standing')),
-        part: object(migrationStatusFields),
-      }),
-    },
-    select,
-  },
+  'rolling-upgrade': { variants: { ...variants, status: upgradeStatus }, select },
   backup: {
     variants: {
       ...variants,
-      'run without --cold': single('json', { version: integer, directory: text, manifest }),
-      'plan without --cold': single('json', { version: integer, directory: text, nodes: objects(savedNode) }),
+      'run without --cold': takenBackup,
+      'plan without --cold': backupPlan,
     },
     select(input) {
       const usesEngine = input.flags.cold === true || /^(status|resume|abort|history)$/.test(String(wordsOf(input)[0]));
@@ -350,35 +349,17 @@ export const operationAnswers: Answers = {
     },
   },
   ...each(variants.run, 'migrate-queues:run migrate-queues:finish migrate-queues:resume migrate-queues:abort'),
-  'migrate-queues:status': single('json', migrationStatusFields),
+  'migrate-queues:status': migrationStatus,
   'migrate-queues:history': {
     variants: { default: variants.history, RUN: variants['history RUN'] },
     select: ({ args }) => (args.run === undefined ? 'default' : 'RUN'),
   },
   'rebalance-leaders': {
     variants: {
-      run: single(
-        'json',
-        { version: integer, before: leaders, after: leaders, moved: moves, leaderless: queues },
-        rebalanceOutcome,
-      ),
-      plan: single('json', {
-        version: integer,
-        cluster: text,
-        most: integer,
-        decided_by: text,
-        nodes: leaders,
-        moves,
-        stuck: queues,
-      }),
+      run: rebalanceOutcome,
+      plan: rebalancePlan,
     },
     select,
   },
-  ...each(single('json', { version: integer, ...each(text, 'node state runner unit') }), 'start-node stop-node'),
+  ...each(brokerState, 'start-node stop-node'),
 };
-
-/** If there is nothing to move, the command ends with its preview. */
-function rebalanceOutcome(term: Term): Term {
-  const { version = null, nodes } = fieldsOf(term);
-  return nodes === undefined ? term : { version, before: nodes, after: nodes, moved: [] };
-}

@@ -63,7 +63,7 @@ const resized = rows('erlang', { ...queueResult, size: integer });
 const matchingQueues = withMatches({ ...each(text, 'name type'), messages: integer });
 
 const source = { value: anyValue, ...each(text, 'origin policy') };
-const description = single('json', {
+export const description = single('json', {
   ...each(text, 'vhost name type state'),
   ...each(boolean, 'durable auto_delete exclusive'),
   leader: text,
@@ -88,6 +88,13 @@ const description = single('json', {
   unknown: objects(each(text, 'subject reason')),
 });
 
+export const dumped = single('json', {
+  ...each(text, 'vhost queue file'),
+  ...each(integer, 'written removed inexact'),
+});
+
+export const loadedMessages = single('json', { ...each(text, 'vhost queue exchange'), loaded: integer });
+
 /** The commands about queues, their replicas and their messages. */
 export const queueAnswers: Answers = {
   ...each(renaming('Log Index', 'last_log_index', raftMember), 'quorum_status coordinator_status'),
@@ -111,8 +118,8 @@ export const queueAnswers: Answers = {
     redelivered: boolean,
     properties: table,
   }),
-  'dump-messages': single('json', { ...each(text, 'vhost queue file'), ...each(integer, 'written removed inexact') }),
-  'load-messages': single('json', { ...each(text, 'vhost queue exchange'), loaded: integer }),
+  'dump-messages': dumped,
+  'load-messages': loadedMessages,
   peek: single(
     'erlang',
     { ...each(text, 'exchange payload payload_encoding'), routing_keys: texts, headers: table, properties: table },

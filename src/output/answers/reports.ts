@@ -29,13 +29,20 @@ import {
 import { isList } from '../shapes/terms.ts';
 
 export const lockOwner = object({ user: text, host: text, pid: integer });
+export const verdict = {
+  ...each(text, 'check level node message lasting override'),
+  ...each(texts, 'names settings'),
+  minor: orElse(boolean, false),
+  queues: objects({ ...each(text, 'vhost name type'), messages: integer }),
+  unchecked: orElse(boolean, false),
+};
 const used = object(each(integer, 'used limit'));
 const resources = { memory: used, disk: object(each(integer, 'free limit')), file_descriptors: used };
 
 const findings = objects({ ...each(text, 'check level node message advice cause'), value: number, names: texts });
 const notChecked = objects(each(text, 'check node reason'));
 
-const health = single('json', {
+export const health = single('json', {
   version: integer,
   cluster: text,
   level: text,
@@ -89,7 +96,7 @@ const sample = {
 };
 const gaps = objects(each(text, 'subject reason'));
 const checked = { health: object({ level: text, changed: boolean, findings, not_checked: notChecked }) };
-const watch: Answer = { kind: 'stream', source: 'json', shape: object(sample, { gaps, ...checked }) };
+export const watch = { kind: 'stream', source: 'json', shape: object(sample, { gaps, ...checked }) } as const;
 
 const binding = object({ ...each(text, 'source destination destination_type routing_key'), arguments: table });
 
@@ -113,7 +120,7 @@ const importPreview = {
 
 const effectivePolicy = object({ ...each(text, 'policy operator_policy'), definition: table });
 
-const migrationPlan = single('json', {
+export const migrationPlan = single('json', {
   version: integer,
   cluster: text,
   rabbitmq: text,
@@ -131,6 +138,7 @@ const migrationPlan = single('json', {
     queues: objects({
       ...each(text, 'name outcome stays_because'),
       mirrored: boolean,
+      transient: orElse(boolean, false),
       ...each(integer, 'messages bytes'),
       ...each(table, 'old_arguments arguments'),
       changes: objects({ ...each(text, 'effect source key reason lacked_by'), value: anyValue }),
@@ -146,12 +154,45 @@ const migrationPlan = single('json', {
     }),
     clients: objects(each(text, 'declaration outcome way advice')),
   }),
-  verdicts: objects({
-    ...each(text, 'check level node message override'),
-    ...each(texts, 'names settings'),
-    ...each(orElse(boolean, false), 'minor unchecked'),
-  }),
+  verdicts: objects(verdict),
 });
+
+export const configCheck = single('json', { node: text, boots: boolean, message: text, warnings: texts });
+
+export const upgradeCheck = single('json', {
+  version: integer,
+  ...each(text, 'from to'),
+  hops: objects(each(text, 'from to')),
+  blocked: boolean,
+  findings: objects({ ...each(text, 'check level message advice'), objects: objects(each(text, 'kind vhost name')) }),
+  not_checked: objects(each(text, 'check reason')),
+  passed: texts,
+});
+
+export const doctor = single('json', {
+  version: integer,
+  nodes: objects({ node: text, first: diagnosis, branches: objects({ title: text, items: listOf(diagnosis) }) }),
+});
+
+export const bundleSummary = single('json', {
+  version: integer,
+  file: text,
+  bytes: integer,
+  files: texts,
+  shortened: texts,
+  missing: objects(each(text, 'node item reason')),
+});
+
+export const definitionsDiff = single('json', {
+  version: integer,
+  equal: boolean,
+  ...each(text, 'first second'),
+  differences,
+});
+
+export const composeFiles = single('json', { directory: text, files: texts, nodes: texts });
+
+export const clientUris = single('json', { uris: texts, addresses: texts });
 
 /** A document in a format that another program defines. */
 const document: Answer = { kind: 'object', source: 'json', shape: table };
@@ -160,31 +201,13 @@ const plainText = named('text', text, 'text');
 /** rabbitctl's own reports, and the commands that compute a value or write a text. */
 export const reportAnswers: Answers = {
   health: withOption('every', { ...watch, shape: object({ ...sample, ...checked }, { gaps }) }, health),
-  'check-config': single('json', { node: text, boots: boolean, message: text, warnings: texts }),
-  'check-upgrade': single('json', {
-    version: integer,
-    ...each(text, 'from to'),
-    hops: objects(each(text, 'from to')),
-    blocked: boolean,
-    findings: objects({ ...each(text, 'check level message advice'), objects: objects(each(text, 'kind vhost name')) }),
-    not_checked: objects(each(text, 'check reason')),
-    passed: texts,
-  }),
+  'check-config': configCheck,
+  'check-upgrade': upgradeCheck,
   'migrate-queues:plan': migrationPlan,
   watch,
-  doctor: single('json', {
-    version: integer,
-    nodes: objects({ node: text, first: diagnosis, branches: objects({ title: text, items: listOf(diagnosis) }) }),
-  }),
-  'support-bundle': single('json', {
-    version: integer,
-    file: text,
-    bytes: integer,
-    files: texts,
-    shortened: texts,
-    missing: objects(each(text, 'node item reason')),
-  }),
-  'diff-definitions': single('json', { version: integer, equal: boolean, ...each(text, 'first second'), differences }),
+  doctor,
+  'support-bundle': bundleSummary,
+  'diff-definitions': definitionsDiff,
   import_definitions: {
     variants: {
       default: done,
@@ -218,8 +241,8 @@ export const reportAnswers: Answers = {
   ...each(plainText, 'generate:haproxy generate:nginx generate:prometheus generate:systemd-override'),
   'generate:keepalived': plainText,
   'generate:kubernetes': plainText,
-  'generate:compose': single('json', { directory: text, files: texts, nodes: texts }),
-  'generate:client-uris': single('json', { uris: texts, addresses: texts }),
+  'generate:compose': composeFiles,
+  'generate:client-uris': clientUris,
 };
 
 function ciphertext(term: Term): Term {

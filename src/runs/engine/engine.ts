@@ -5,6 +5,7 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
 import { type ClusterState, defaultTimeouts, type StateName } from '../../cluster/stored-runs/state-name.ts';
 import { CliError, type ErrorFacts, Interrupted, Locked } from '../../errors.ts';
+import type { Report } from '../../output/report.ts';
 import type { ClusterLock } from '../lock/run-lock.ts';
 import type { DisplayStyle, RendererKind, RunCommands, Screen } from '../progress/renderer.ts';
 import type { RunAddress } from '../progress/run-commands.ts';
@@ -73,8 +74,8 @@ export interface RunConsole {
   readonly address?: RunAddress;
   /** Text for stdout; nothing with --json. */
   print(text: string): void;
-  /** Prints the --json output of plan, status and history. */
-  printJson(value: unknown): void;
+  /** Prints the answer of an action that has no events. */
+  printJson<Source>(report: Report<Source>): void;
   readonly detailedExitCodes: boolean;
 }
 

@@ -1,7 +1,9 @@
+import type { Verdict } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
 import type { DeclaredOverrides, RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import type { Report } from '../../output/report.ts';
 import type { LockKind } from '../lock/lock-kind.ts';
 import type { NodeCount } from '../options/node-arguments.ts';
 import type { OperationFlags } from '../options/operation-flags.ts';
@@ -27,6 +29,8 @@ export interface OperationSpec<P extends Plan = Plan, Flags = never> extends Rec
   /** Opens the nodes of a run. Only asks for the members, and throws if that fails. A begun run gives its plan's members. */
   readonly nodes: (cluster: Cluster, options: RunOptions, planned?: readonly string[]) => Promise<RunNodes>;
   readonly texts: RunTexts<P>;
+  /** The answer of `plan`, if `P` has fields of its own to show. Default: `planJson`. */
+  planJson?(plan: P, verdicts: readonly Verdict[]): Report;
   readonly procedure: Procedure<P> | ClusterProcedure<P>;
   /** Members are drained or stopped, so requests fail over even if the user has named a node. */
   readonly takesMembersOut?: true;

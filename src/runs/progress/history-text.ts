@@ -1,6 +1,7 @@
 import { runTitle } from '../../cluster/stored-runs/run-kind.ts';
 import type { PartOf } from '../../cluster/stored-runs/run-options.ts';
 import type { StateName } from '../../cluster/stored-runs/state-name.ts';
+import type { Row } from '../../format/result.ts';
 import { duration, localTime } from '../../format/time-text.ts';
 import { visibleLines } from '../../format/visible.ts';
 import type { Package } from '../../machines/packages/package-manager.ts';
@@ -10,7 +11,6 @@ import { type RunSession, sessionsOf } from '../records/sittings.ts';
 import { stepTitle, type Way } from '../records/way.ts';
 import { durationText } from './event-text.ts';
 import { recordLines } from './outage-text.ts';
-import { type Json, plainJson } from './plain-json.ts';
 import { changesText, packageChanges, packagesText } from './words.ts';
 
 /** `reason` is why a run is paused. `done` of `nodes` are at the target. `seconds` is the total of all sittings. */
@@ -28,10 +28,9 @@ export const historyColumns = [
 ] as const;
 
 /** Returns one row per run, in input order. `unfinished` means killed or still running. */
-export const historyRows = (runs: readonly RecordedRun[]): readonly (readonly Json[])[] =>
-  runs.map((run) => row(run, runs));
+export const historyRows = (runs: readonly RecordedRun[]): readonly Row[] => runs.map((run) => row(run, runs));
 
-function row(recorded: RecordedRun, others: readonly RecordedRun[]): readonly Json[] {
+function row(recorded: RecordedRun, others: readonly RecordedRun[]): Row {
   const { run, plan, events } = recorded;
   const sessions = sessionsOf(recorded, others);
   const { kind, target } = plan.options;
@@ -137,9 +136,6 @@ const partsOf = (whole: string, { steps }: Way, runs: readonly RecordedRun[]): r
 
 const totalSeconds = (sessions: readonly RunSession[]): number =>
   sessions.reduce((sum, { seconds }) => sum + seconds, 0);
-
-/** Returns the report as JSON. */
-export const runReportJson = (report: RunReport): Json => plainJson(report);
 
 /** Returns the report as text. */
 export function runReportText(report: RunReport): string {

@@ -1,13 +1,10 @@
-import { asRecord } from '../../api/shapes.ts';
 import { type Grouped, groupByMessage } from '../../checks/finding.ts';
 import { type StoredVerdict, toStored, type Verdict } from '../../checks/preflight/verdict.ts';
 import { runTitle } from '../../cluster/stored-runs/run-kind.ts';
 import { overrides } from '../../cluster/stored-runs/run-options.ts';
 import { counted, folded, paragraph } from '../../format/prose.ts';
-import { redactArguments } from '../../ssh/redact.ts';
 import { nothingToDo, type Plan } from '../records/plan.ts';
 import { afterwardsText } from './membership-text.ts';
-import { type Json, plainJson } from './plain-json.ts';
 import type { RunTexts } from './run-texts.ts';
 import { changesText } from './words.ts';
 
@@ -32,23 +29,6 @@ export function planText({ texts }: { readonly texts: RunTexts }, plan: Plan, ve
   ];
   return folded(`${paragraphs.filter((text) => text !== '').join('\n\n')}\n`);
 }
-
-/** Returns the plan as JSON (docs/script-reference.md), versioned by `version`. Omits the baseline, which may be large. */
-export function planJson(plan: Plan, verdicts: readonly Verdict[]): Json {
-  const { baseline: _, ...fields } = plan;
-  const blocked = verdicts.some(({ level }) => level === 'blocker');
-  const programs = Object.entries(plan.options)
-    .filter(([name, value]) => name === 'commands' || asRecord(value).argv !== undefined)
-    .map(([name, value]) => [name, value && redactPrograms(value)]);
-  const options = { ...plan.options, ...Object.fromEntries(programs) };
-  return plainJson({ version: 1, blocked, ...fields, options, verdicts: verdicts.map(toStored) });
-}
-
-/** Every list in a hook or in the custom commands is an argv. */
-const redactPrograms = (programs: object): object =>
-  Object.fromEntries(
-    Object.entries(programs).map(([key, value]) => [key, Array.isArray(value) ? redactArguments(value) : value]),
-  );
 
 function nodesText(texts: RunTexts, plan: Plan): string {
   const rows = plan.nodes.map((node, at) => [

@@ -5,12 +5,13 @@ import type { StateName } from '../../cluster/stored-runs/state-name.ts';
 import { folded } from '../../format/prose.ts';
 import { duration, localTime } from '../../format/time-text.ts';
 import type { BrokerProbe } from '../../machines/broker/broker-service.ts';
+import type { AnyStatus } from '../../output/answers/operations.ts';
+import { asReport, type Report } from '../../output/report.ts';
 import { isWindows } from '../../system/platform.ts';
 import { commandLine } from '../../text/advice.ts';
 import { quoteWords } from '../../text/quote.ts';
 import type { ApplicationRecord } from '../records/outages.ts';
 import { recordLines } from './outage-text.ts';
-import { type Json, plainJson } from './plain-json.ts';
 import type { RunCommands } from './renderer.ts';
 import type { RunTexts } from './run-texts.ts';
 
@@ -90,8 +91,10 @@ export interface NodeStatus {
 }
 
 /** Returns the status as JSON (docs/script-reference.md), versioned by `version`. */
-export const statusJson = ({ hasLocalCommands: _, part, ...status }: RunStatus): Json =>
-  plainJson({ version: 1, ...status, part: part && statusJson(part) });
+export const statusJson = (status: RunStatus): Report<AnyStatus> =>
+  asReport({ ...publicFields(status), steps: status.steps, part: status.part && publicFields(status.part) });
+
+const publicFields = ({ hasLocalCommands, steps, part, ...status }: RunStatus) => ({ version: 1, ...status });
 
 /** Returns the status as text, with the possible next steps. */
 export function statusText(status: RunStatus, commands: RunCommands, texts: RunTexts): string {

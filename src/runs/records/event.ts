@@ -6,6 +6,8 @@ import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { StateName } from '../../cluster/stored-runs/state-name.ts';
 import type { Acceptance, CliError } from '../../errors.ts';
 import type { Package, PackageChange } from '../../machines/packages/package-manager.ts';
+import type { EventShapes } from '../../output/answers/operations.ts';
+import type { None, Undeclared } from '../../output/report.ts';
 import type { Outage } from './outages.ts';
 
 export type RunOutcome = 'done' | 'nothing-to-do' | 'blocked' | 'paused' | 'aborted';
@@ -91,6 +93,11 @@ export type RunEventBody =
       /** Who was refused or silent so far. A part leaves that to the whole run. */
       readonly applicationOutages?: readonly Outage[];
     };
+
+/** Does not compile if an event has a field that its output shape lacks. */
+export type PrintedEvents = None<
+  Undeclared<{ [Body in RunEventBody as Body['event']]: Omit<Body, 'event'> }, EventShapes>
+>;
 
 export const verdictEvent = (verdict: Verdict): RunEventBody => ({ event: 'verdict', ...toStored(verdict) });
 

@@ -1,3 +1,4 @@
+import { printJson } from '../../api/json.ts';
 import { systemClock } from '../../async/clock.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { commandOf, type RunKind, stopsCluster, stopsNoNode, titleOfKind } from '../../cluster/stored-runs/run-kind.ts';
@@ -8,13 +9,15 @@ import type { StreamColours } from '../../format/colours.ts';
 import { shorten } from '../../format/prose.ts';
 import type { Result, Sink } from '../../format/result.ts';
 import { visible, visibleLines } from '../../format/visible.ts';
+import type { runHistory } from '../../output/answers/operations.ts';
+import { asReport, reportResult } from '../../output/report.ts';
 import { hideInReport, hideSecrets } from '../../text/hide-secrets.ts';
 import type { RunConsole } from '../engine/engine.ts';
 import type { NodeOperationSpec, OperationSpec } from '../engine/operation-spec.ts';
 import { withStoppedNode } from '../lock/only-node.ts';
 import { parseNodeArguments } from '../options/node-arguments.ts';
 import type { Action, OperationFlags } from '../options/operation-flags.ts';
-import { historyColumns, historyRows, runReport, runReportJson, runReportText } from '../progress/history-text.ts';
+import { historyColumns, historyRows, runReport, runReportText } from '../progress/history-text.ts';
 import { runCommands } from '../progress/run-commands.ts';
 import { outputsAreApart, ShownWarnings } from '../progress/shown-warnings.ts';
 import { chooseEngine } from '../reach/by-engine.ts';
@@ -226,7 +229,7 @@ export function consoleOf(kind: RunKind, input: OperationInput, sink: Sink): Run
     },
     address,
     print: json ? (text) => progress?.(hideSecrets(text)) : (text) => write('stdout')(visibleLines(hideSecrets(text))),
-    printJson: (value) => write('stdout')(`${JSON.stringify(hideInReport(value))}\n`),
+    printJson: (report) => write('stdout')(`${printJson(hideInReport(report))}\n`),
     detailedExitCodes: flags['detailed-exit-codes'],
   };
 }
@@ -244,7 +247,7 @@ export function history(console: RunConsole, run: string | undefined, json: bool
     });
   }
   const report = runReport(found, runs, recordedApplications(found));
-  return { kind: 'value', value: json ? runReportJson(report) : runReportText(report) };
+  return json ? reportResult<typeof runHistory>(asReport(report)) : { kind: 'value', value: runReportText(report) };
 }
 
 /** The command input of a node operation. */

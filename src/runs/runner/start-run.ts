@@ -12,7 +12,8 @@ import { readBlockingLock } from '../lock/lock-kind.ts';
 import { lockedBy } from '../lock/run-lock.ts';
 import { checkEndedLinks } from '../planning/ended-links.ts';
 import { checkPlanSize } from '../planning/plan-size.ts';
-import { blockersIn, planJson, planText } from '../progress/plan-text.ts';
+import { planJson } from '../progress/plan-json.ts';
+import { blockersIn, planText } from '../progress/plan-text.ts';
 import { openRenderer } from '../progress/renderer.ts';
 import { planMark } from '../records/earlier-formats.ts';
 import { exitCodeOf, type RunEvent, type RunResult, verdictEvent } from '../records/event.ts';
@@ -142,7 +143,7 @@ export async function showPlan(
   const before =
     held === undefined ? ((await spec.procedure.checkEarlierRuns?.(console, plan)) ?? []) : [lockVerdict(held)];
   const verdicts = [...before, ...found];
-  if (json) console.printJson(planJson(plan, verdicts));
+  if (json) console.printJson((spec.planJson ?? planJson)(plan, verdicts));
   else console.print(planText(spec, plan, verdicts));
   if (verdicts.some(({ level }) => level === 'blocker')) return 69;
   return nothingToDo(plan) && console.detailedExitCodes ? 2 : 0;

@@ -9,6 +9,8 @@ import {
 import { type Member, memberNamed } from '../../cluster/stored-runs/member.ts';
 import { commandOf } from '../../cluster/stored-runs/run-kind.ts';
 import { CliError } from '../../errors.ts';
+import type { AnyStatus } from '../../output/answers/operations.ts';
+import { asReport } from '../../output/report.ts';
 import { commandToType } from '../../text/advice.ts';
 import type { RunConsole } from '../engine/engine.ts';
 import type { OperationSpec } from '../engine/operation-spec.ts';
@@ -28,7 +30,10 @@ export async function showStatus(console: RunConsole, spec: OperationSpec, json:
   const { status, other } = await statusOf(console, spec);
   const { procedure } = spec;
   const open = status !== undefined || hasTurns(procedure) ? undefined : await procedure.withoutRun?.(console.cluster);
-  if (json) console.printJson(status === undefined ? { version: 1, run: null, ...open } : statusJson(status));
+  if (json)
+    console.printJson<AnyStatus>(
+      status === undefined ? asReport({ version: 1, run: null, ...open }) : statusJson(status),
+    );
   else if (open?.details?.length) console.print(`${open.details.join('\n')}\n`);
   else if (other !== undefined)
     console.print(

@@ -7,6 +7,8 @@ import type { Node } from '../../cluster/cluster.ts';
 import { defaultTimeouts } from '../../cluster/stored-runs/state-name.ts';
 import { CheckFailed, CliError, DataError, Interrupted, Unavailable } from '../../errors.ts';
 import { type Result, value } from '../../format/result.ts';
+import type { configCheck } from '../../output/answers/reports.ts';
+import { asReport, reportResult } from '../../output/report.ts';
 import { runAsRoot } from '../../ssh/sudo.ts';
 import { settingsOf } from '../../versions/config-settings.ts';
 import { agent, type DefinitionStep, parseReport, printSteps } from './agent.ts';
@@ -127,7 +129,8 @@ export async function checkConfig({ node, flags, signal, outputFormat, note }: C
   const fails = findings.some(isBlocker);
   if (boots === true && !fails) {
     const [message = '', ...warnings] = messages;
-    return value(outputFormat === 'text' ? messages.join('\n') : { node: node.name, boots, message, warnings });
+    if (outputFormat === 'text') return value(messages.join('\n'));
+    return reportResult<typeof configCheck>(asReport({ node: node.name, boots, message, warnings }));
   }
   const [problem, ...details] = messages.join('\n').split('\n');
   const facts = { node: node.name, ...(details.length > 0 && { hint: details.join('\n') }) };

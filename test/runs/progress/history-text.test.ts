@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { historyRows, runReport, runReportJson, runReportText } from '../../../src/runs/progress/history-text.ts';
+import { historyRows, runReport, runReportText } from '../../../src/runs/progress/history-text.ts';
 import type { RecordedRun } from '../../../src/runs/records/journal.ts';
 import { pausedRun, Script, three, wholeRun } from './recorded-run.ts';
 
@@ -85,7 +85,7 @@ cluster-wide steps
 warnings
   2026-11-25 12:00:00: --allow-flags-off was given
   2026-11-25 12:00:26 rabbit@mq1: slow`);
-  expect(runReportJson(report)).toMatchObject({
+  expect(report).toMatchObject({
     version: 1,
     nodes: [{ name: three[0], done: true, states: [{ state: 'drain', seconds: 4 }, { state: 'install' }] }, {}, {}],
   });

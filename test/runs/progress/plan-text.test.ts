@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Verdict } from '../../../src/checks/preflight/verdict.ts';
 import type { RunOptions } from '../../../src/cluster/stored-runs/run-options.ts';
-import { planJson, planText } from '../../../src/runs/progress/plan-text.ts';
+import { planJson } from '../../../src/runs/progress/plan-json.ts';
+import { planText } from '../../../src/runs/progress/plan-text.ts';
 import type { NodePlan, Plan } from '../../../src/runs/records/plan.ts';
 import { specs } from '../../operations/specs.ts';
 

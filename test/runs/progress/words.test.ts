@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { clockTime, duration, localTime, stopwatch } from '../../../src/format/time-text.ts';
-import { plainJson } from '../../../src/runs/progress/plain-json.ts';
 import { changesText, packageChanges, packagesText } from '../../../src/runs/progress/words.ts';
 import { noon } from './recorded-run.ts';
 
@@ -48,11 +47,4 @@ it('shows the Erlang packages as one entry', () => {
     'rabbitmq-server 3.10.8-1 → 4.0.5-5, removed: libold 1, new: libnew 2, Erlang 1:25.2.3 → 1:27.3 (2 packages)',
   );
   expect(changesText(packageChanges(before, before))).toBe('nothing changes');
-});
-
-it('JSON omits undefined fields', () => {
-  expect(plainJson({ a: undefined, b: [1, undefined], c: { d: null, e: 'x' } })).toEqual({
-    b: [1, null],
-    c: { d: null, e: 'x' },
-  });
 });

@@ -7,7 +7,9 @@ import { findMirroringPolicies, leftoverPolicyAdvice } from '../../../definition
 import { counted, folded } from '../../../format/prose.ts';
 import type { Result } from '../../../format/result.ts';
 import { duration } from '../../../format/time-text.ts';
-import { visibleJson, visibleLines } from '../../../format/visible.ts';
+import { visibleLines } from '../../../format/visible.ts';
+import type { migrationPlan } from '../../../output/answers/reports.ts';
+import { asReport, type Report } from '../../../output/report.ts';
 import { noLimit, type PolicyCopy } from '../../../queues/quorum/policies.ts';
 import { type ClientAdvice, canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
 import type { Change } from '../../../queues/quorum/settings.ts';
@@ -58,7 +60,7 @@ export async function showMigrationPlan(input: PlanInput): Promise<Result> {
         );
   const text =
     outputFormat === 'json'
-      ? visibleJson(printJson(hideInReport(migrationJson(plan))))
+      ? printJson(hideInReport(migrationJson(plan)))
       : folded(visibleLines(hideSecrets(migrationText(plan, leftovers))));
   return {
     kind: 'passed',
@@ -72,17 +74,21 @@ export async function showMigrationPlan(input: PlanInput): Promise<Result> {
 
 const isBlocked = ({ verdicts }: MigrationPlan): boolean => verdicts.some(({ level }) => level === 'blocker');
 
-export function migrationJson(plan: MigrationPlan): object {
+export function migrationJson(plan: MigrationPlan): Report<typeof migrationPlan> {
   const { survey, speed, vhosts, verdicts } = plan;
-  return {
+  return asReport({
     version: 1,
     cluster: survey.cluster,
     rabbitmq: survey.version,
     blocked: isBlocked(plan),
     speed,
-    vhosts: vhosts.map(({ notInherited: _, kept, ...vhost }) => ({ ...vhost, kept: kept.map(({ name }) => name) })),
+    vhosts: vhosts.map(({ notInherited, queues, kept, ...vhost }) => ({
+      ...vhost,
+      queues: queues.map(({ types, ...queue }) => queue),
+      kept: kept.map(({ name }) => name),
+    })),
     verdicts: verdicts.map(toStored),
-  };
+  });
 }
 
 export function migrationText(plan: MigrationPlan, leftovers: readonly string[] = []): string {
