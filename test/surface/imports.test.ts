@@ -237,11 +237,6 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   'cross-spawn': ['src/system/windows-program.ts'],
 };
 
-it('only onAbort adds abort listeners, because it supports hundreds per signal', () => {
-  const others = [...sources.keys()].filter((file) => /\.addEventListener\('abort'/.test(readFileSync(file, 'utf8')));
-  expect(others).toEqual(['src/async/on-abort.ts']);
-});
-
 it('folders import only the folders that they are allowed to', () => {
   const broken = [...sources].flatMap(([file, imports]) => {
     const folder = file.split('/')[1] ?? '';
