@@ -233,7 +233,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   'cli-table3': ['src/format/pretty_table.ts', 'src/format/terminal-table.ts'],
   yaml: ['src/generate/new-cluster.ts', 'src/output/writers.ts'],
   'smol-toml': ['src/config/toml.ts'],
-  'modern-tar': ['src/support/tar.ts'],
+  'modern-tar': ['src/runs/backup-files/read-archive.ts', 'src/support/tar.ts'],
   'cross-spawn': ['src/system/windows-program.ts'],
 };
 

@@ -86,6 +86,9 @@ it.each<readonly [string, (whole: Buffer) => Uint8Array]>([
     'a tar that was cut before it was packed',
     () => gzipSync(Buffer.concat([Buffer.alloc(0), tarOf(archive()).subarray(0, 5120)])),
   ],
+  ['a tar that was cut between two entries', () => gzipSync(tarOf(archive()).subarray(0, 1024))],
+  ['an empty tar', () => gzipSync('')],
+  ['text behind the end of the tar', () => gzipSync(Buffer.concat([tarOf(archive()), Buffer.from('logout\n')]))],
 ])('%s: refused as tar would refuse it', async (_, make) => {
   writeFileSync(damaged(), make(readFileSync(archive())));
   await expect(verifyDataArchive(damaged())).rejects.toThrow(`${damaged()} cannot be unpacked: `);
