@@ -13,7 +13,7 @@ import { limitOf, policyDefinitionOf, readVhostPolicies } from '../queues/rules/
 import { readReadySample } from '../queues/rules/queue-facts.ts';
 import { queuesReachedBy, reachedQueues, readRoutes } from '../queues/rules/routes.ts';
 import { fileError } from '../system/file-error.ts';
-import { decodeChunks } from '../text/text-input.ts';
+import { decodeChunks, EncodingError } from '../text/text-input.ts';
 import { Confirms } from './confirms.ts';
 import { countQueue } from './count-queue.ts';
 import { findQueue } from './find-queue.ts';
@@ -181,7 +181,9 @@ async function publishLines(request: LoadRequest, { session, wayIn, budgetsOf, u
   await confirms.awaitRest();
   const open = confirms.firstOpen;
   const error = open?.error ?? failure;
-  if (error instanceof CliError) error.message = `line ${open?.line ?? line} of ${source}: ${error.message}`;
+  // An encoding error names the input itself, and may lie in a later line.
+  if (error instanceof CliError && !(error instanceof EncodingError))
+    error.message = `line ${open?.line ?? line} of ${source}: ${error.message}`;
   const next = Math.max(fromLine, open?.line ?? line);
   const loaded = `${counted(confirms.confirmed, 'message')} ${confirms.confirmed === 1 ? 'was' : 'were'} loaded.`;
   const repeats = open?.repeats ? [`Continuing can duplicate up to ${counted(open.repeats, 'message')}.`] : [];

@@ -64,9 +64,8 @@ describe('a secret', () => {
     expect(ran.stderr).not.toContain('s3cr');
   });
 
-  it.each(['file', 'command', 'stdin'])('may be short, or followed by notes in a code page: %s', async (from) => {
-    for (const text of ['x\n', 'x\nfür ops\n'])
-      expect((await logIn('password', from, Buffer.from(text, 'latin1'))).sent).toEqual([basic('x')]);
+  it.each(['file', 'command', 'stdin'])('may be short: %s', async (from) => {
+    expect((await logIn('password', from, Buffer.from('x\n'))).sent).toEqual([basic('x')]);
   });
 
   it.each([
@@ -96,12 +95,10 @@ describe('a config file', () => {
       expect((await imported(save(text))).stdout).toMatch(/url = "https:.*username = "jörg"/);
   });
 
-  it('may use a code page only in comments', async () => {
-    const latin1 = (text: string) => settings(Buffer.from(text, 'latin1'));
-    expect((await latin1('# für Köln\n[defaults.api]\nusername = "a" # Jörg\n')).code).toBe(0);
-    expect(await latin1('[defaults.api]\nusername = "#jörg"\n')).toMatchObject({
+  it('in a code page is refused', async () => {
+    expect(await settings(Buffer.from('# für Köln\n', 'latin1'))).toMatchObject({
       code: 78,
-      stderr: expect.stringContaining('c.toml is not valid UTF-8 in line 2'),
+      stderr: expect.stringContaining('c.toml is not valid UTF-8: it may be in a code page'),
     });
   });
 

@@ -6,6 +6,7 @@ import { DataError, Defect } from '../../src/errors.ts';
 import type { WatchRecord } from '../../src/watch/record.ts';
 import { Recording, readRecording, replay } from '../../src/watch/recording.ts';
 import { Slots } from '../../src/watch/report-writer.ts';
+import { utf16 } from '../helpers/saved-text.ts';
 import { QuickClock } from './clusters.ts';
 import { nodeRecord, queueRecord, record } from './records.ts';
 
@@ -70,6 +71,16 @@ test.each([
 ])('refuses %j as a recording', async (text, message) => {
   await expect(all(readRecording(file(text)))).rejects.toThrow(message);
   await expect(all(readRecording(file(text)))).rejects.toBeInstanceOf(DataError);
+});
+
+test.each([
+  ['half a character', (line: string) => Buffer.concat([Buffer.from(`${line}\n{"a":"`), Buffer.of(0xc3)])],
+  ['the zeros of a power cut', (line: string) => Buffer.from(`${line}\n\0\0\0\0`)],
+  ["PowerShell's UTF-16", (line: string) => utf16(`${line}\r\n`)],
+])('reads a recording with %s', async (_, save) => {
+  const path = file();
+  writeFileSync(path, save(JSON.stringify(record())));
+  expect(await all(readRecording(path))).toEqual([record()]);
 });
 
 const without = (key: string) => ({ ...record(2), [key]: undefined });
