@@ -6,7 +6,7 @@ import type { StreamColours } from '../format/colours.ts';
 import type { Result, Sink } from '../format/result.ts';
 import { type Canvas, LiveView } from './live-view.ts';
 import { recordLine, type WatchRecord } from './record.ts';
-import { Recording, replay } from './recording.ts';
+import { Recording } from './recording.ts';
 import { checkReportPath, ReportWriter } from './report-writer.ts';
 import { Sampler } from './sampler.ts';
 
@@ -116,11 +116,12 @@ class Watch {
     }
   }
 
-  #records(): AsyncGenerator<WatchRecord, void> {
+  async *#records(): AsyncGenerator<WatchRecord, void> {
     const { replay: file, speed } = this.#context.flags;
-    if (file === undefined) return this.#sampler.records();
+    if (file === undefined) return yield* this.#sampler.records();
+    const { replay } = await import('./replay.ts');
     const options = { clock: systemClock, signal: this.#signal };
-    return replay({ file, speed: this.#onlyReport ? 0 : (speed ?? 1), ...options });
+    yield* replay({ file, speed: this.#onlyReport ? 0 : (speed ?? 1), ...options });
   }
 
   /** True when converting a recording to a report without --speed; nothing is displayed then. */
