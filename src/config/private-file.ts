@@ -1,10 +1,10 @@
-import { randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
-import { chmod, open, rename, rm } from 'node:fs/promises';
+import { chmod, open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { homeDirectory } from '../system/account.ts';
 import { makePrivateDirectory } from '../system/make-folder.ts';
 import { isWindows, windowsFolder } from '../system/platform.ts';
+import { writeAtomically } from '../system/write-atomically.ts';
 import type { Environment } from './flags-and-env.ts';
 
 /**
@@ -34,15 +34,7 @@ export async function readPrivate(file: string, windows = isWindows): Promise<st
 /** Writes the file atomically, with access for its owner only. Throws file system errors. */
 export async function writePrivate(file: string, text: string): Promise<void> {
   const directory = dirname(file);
-  const tempFile = `${file}.${randomBytes(4).toString('hex')}.part`;
-  try {
-    makePrivateDirectory(directory);
-    await chmod(directory, 0o700);
-    const handle = await open(tempFile, 'wx', 0o600);
-    await handle.writeFile(text).finally(() => handle.close());
-    await rename(tempFile, file);
-  } catch (error) {
-    await rm(tempFile, { force: true }).catch(() => {});
-    throw error;
-  }
+  makePrivateDirectory(directory);
+  await chmod(directory, 0o700);
+  writeAtomically(file, text);
 }

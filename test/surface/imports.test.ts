@@ -214,6 +214,7 @@ const forAll = [
   'text/text-lines.ts',
   'system/windows-program.ts',
   'system/windows-words.ts',
+  'system/write-atomically.ts',
 ];
 
 /** The files of these folders need permission even to import each other. */

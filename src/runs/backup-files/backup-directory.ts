@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asRecord } from '../../api/shapes.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -9,6 +9,7 @@ import { DataError, FileError } from '../../errors.ts';
 import { fileError, readingFile, writingFile } from '../../system/file-error.ts';
 import { makePrivateDirectory } from '../../system/make-folder.ts';
 import { isWindows } from '../../system/platform.ts';
+import { writeAtomically } from '../../system/write-atomically.ts';
 import { commandHere, commandToType } from '../../text/advice.ts';
 import { decodeText } from '../../text/text-input.ts';
 import type { DataPlaces } from './data-places.ts';
@@ -75,16 +76,7 @@ export const dataFile = (directory: string, node: string): string =>
 /** Writes the manifest atomically, readable only by its owner. Throws FileError. */
 export async function writeManifest(directory: string, manifest: Manifest, name = manifestFile): Promise<void> {
   const file = join(directory, name);
-  await writingFile(file, async () => {
-    const target = await open(`${file}.part`, 'w', 0o600);
-    try {
-      await target.writeFile(`${JSON.stringify(manifest, null, 2)}\n`);
-      await target.sync();
-    } finally {
-      await target.close();
-    }
-    await rename(`${file}.part`, file);
-  });
+  await writingFile(file, async () => writeAtomically(file, `${JSON.stringify(manifest, null, 2)}\n`));
 }
 
 /** Throws DataError if the directory is not a finished backup or has a newer format, FileError if it cannot be read. */
@@ -199,7 +191,7 @@ const removeBackupEntry = async (directory: string, name: string): Promise<void>
 };
 
 const backupEntryPattern = new RegExp(
-  `^(${[definitionsFile, manifestFile].join('|').replaceAll('.', '\\.')}|nodes)(\\.unfinished|\\.part)?$`,
+  `^(${[definitionsFile, manifestFile].map(RegExp.escape).join('|')}|nodes)(\\.unfinished|(\\.\\w{8})?\\.part)?$`,
 );
 
 /** Whether the command line or the config file names one of these nodes. */

@@ -1,16 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, existsSync, fsyncSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { type LockRecord, planFields } from '../../cluster/stored-runs/lock-record.ts';
@@ -22,6 +11,7 @@ import { CheckFailed, DataError, FileError } from '../../errors.ts';
 import { homeDirectory } from '../../system/account.ts';
 import { fileError } from '../../system/file-error.ts';
 import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { writeAtomically } from '../../system/write-atomically.ts';
 import { currentEvents, currentPlan } from './earlier-formats.ts';
 import type { RunEvent } from './event.ts';
 import type { NodePlan, Plan } from './plan.ts';
@@ -128,16 +118,6 @@ function withFileError<T>(file: string, work: () => T, hint?: string): T {
     if (hint === undefined || !(error instanceof FileError)) throw error;
     throw new FileError(error.message, { exitCode: error.exitCode, hint, cause });
   }
-}
-
-/** Writes a file atomically. */
-export function writeAtomically(file: string, text: string): void {
-  const unfinished = `${file}.${process.pid}`;
-  writeFileSync(unfinished, text, { mode: 0o600 });
-  const written = openSync(unfinished, 'r+');
-  fsyncSync(written);
-  closeSync(written);
-  renameSync(unfinished, file);
 }
 
 /**

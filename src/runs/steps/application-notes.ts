@@ -6,8 +6,9 @@ import { checkStored, NewerRecord, storedVersion } from '../../cluster/stored-ru
 import { DataError } from '../../errors.ts';
 import { fileError } from '../../system/file-error.ts';
 import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { writeAtomically } from '../../system/write-atomically.ts';
 import type { Engine } from '../engine/engine.ts';
-import { runDirectory, writeAtomically } from '../records/journal.ts';
+import { runDirectory } from '../records/journal.ts';
 import type { CountedRefusal } from '../records/outages.ts';
 import type { Plan } from '../records/plan.ts';
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { copyFile, open, rename } from 'node:fs/promises';
+import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { exportDefinitions, type Fields } from '../../api/definitions.ts';
 import { parseJson, printJson } from '../../api/json.ts';
@@ -12,6 +12,7 @@ import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CheckFailed, CliError } from '../../errors.ts';
 import { writingFile } from '../../system/file-error.ts';
 import { makePrivateDirectory } from '../../system/make-folder.ts';
+import { writeAtomically } from '../../system/write-atomically.ts';
 import { verifyDefinitionsText } from '../backup-files/verify.ts';
 import { isAccepted } from '../engine/consent.ts';
 import { type Engine, runClusterState } from '../engine/engine.ts';
@@ -106,16 +107,7 @@ export async function writeDefinitions(
   for await (const chunk of exportDefinitions(cluster.api, undefined, waiting)) chunks.push(chunk);
   const definitions = withoutLock(Buffer.concat(chunks).toString());
   verifyDefinitionsText(definitions, `the export of ${cluster.name}`);
-  await writingFile(file, async () => {
-    const target = await open(`${file}.unfinished`, 'w', 0o600);
-    try {
-      await target.writeFile(definitions);
-      await target.sync();
-    } finally {
-      await target.close();
-    }
-    await rename(`${file}.unfinished`, file);
-  });
+  await writingFile(file, async () => writeAtomically(file, definitions));
 }
 
 function nodesToUpgrade({ plan, members }: Engine): readonly { readonly member: Member; readonly node: NodePlan }[] {

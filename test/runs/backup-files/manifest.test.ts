@@ -87,6 +87,7 @@ it('a failed backup removes its own files and no others', async () => {
 
 it.each([
   [['definitions.json.unfinished', 'nodes'], 'rm -r '],
+  [['definitions.json', 'manifest.json.0a1b2c3d.part'], 'rm -r '],
   [['definitions.json', 'manifest.unfinished.json'], 'rabbitctl backup resume'],
   [['definitions.json', 'manifest.json'], 'Specify a new directory'],
   [['definitions.json', 'letter.txt'], 'Specify a new directory'],
