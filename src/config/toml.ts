@@ -61,7 +61,7 @@ export function lineFinder(text: string): (path: readonly string[]) => number {
 
 /** Finds a key in an inline table, which may span several lines. */
 function findInInlineTable(lines: readonly string[], start: number, key: string): number {
-  const pattern = new RegExp(`(^|[\\s,{."'])${key.replace(/[^\w]/g, '\\$&')}["']?\\s*[=.]`);
+  const pattern = new RegExp(`(^|[\\s,{."'])${RegExp.escape(key)}["']?\\s*[=.]`);
   for (let line = start; line <= lines.length; line++) {
     const text = lines[line - 1] ?? '';
     if (line > start && /^\s*\[/.test(text)) break;

@@ -135,7 +135,7 @@ const proseKeys: ReadonlySet<string> = new Set([
 export const hideKnown = (text: string, known: readonly string[]): string =>
   known
     .toSorted((one, other) => other.length - one.length)
-    .map((secret) => new RegExp(`(?<!\\w)${secret.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}(?!\\w)`, 'g'))
+    .map((secret) => new RegExp(`(?<!\\w)${RegExp.escape(secret)}(?!\\w)`, 'g'))
     .reduce((rest, secret) => rest.replace(secret, hidden), text);
 
 /** For the output of a broker that was given secrets. It also hides the `known` values, and whatever may be a piece of one. */

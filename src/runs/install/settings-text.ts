@@ -66,7 +66,7 @@ function identities(from: InstallTarget, to: InstallTarget) {
   const words = [...replacements.keys()]
     .filter((word) => word !== '' && word !== 'localhost')
     .toSorted((one, other) => other.length - one.length)
-    .map((word) => word.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+    .map(RegExp.escape);
   return { replacements, pattern: new RegExp(`(?<![A-Za-z0-9])(?:${words.join('|')})(?![A-Za-z0-9])`, 'g') };
 }
 

@@ -147,7 +147,7 @@ function possibleStart(seen: string, text: string): number {
 function patternOf(text: string): string {
   const parts = text.split(changingWord);
   const patterns = parts.map((part, at) => {
-    if (at % 2 === 0) return part.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+    if (at % 2 === 0) return RegExp.escape(part);
     const isAtEnd = (at === 1 && parts[0] === '') || (at === parts.length - 2 && parts.at(-1) === '');
     return isAtEnd ? `[^ \\n]{${part.length}}` : '[^ \\n]+';
   });
