@@ -235,7 +235,7 @@ const homes: Readonly<Record<string, readonly string[]>> = {
   yaml: ['src/generate/new-cluster.ts', 'src/output/writers.ts'],
   'smol-toml': ['src/config/toml.ts'],
   'modern-tar': ['src/runs/backup-files/read-archive.ts', 'src/support/tar.ts'],
-  '@exodus/bytes/encoding-lite.js': ['src/text/text-input.ts'],
+  '@exodus/bytes': ['src/text/text-input.ts'],
   zod: ['src/watch/record-schema.ts'],
   'cross-spawn': ['src/system/windows-program.ts'],
 };
