@@ -64,8 +64,7 @@ class Client implements ManagementApi {
   }
 
   async request(method: Method, path: Path, options: RequestOptions = {}): Promise<unknown> {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of this.#receive(method, path, options)) chunks.push(chunk);
+    const chunks = await Array.fromAsync(this.#receive(method, path, options));
     const text = Buffer.concat(chunks).toString('utf8');
     if (options.asText) return text;
     if (text === '' && method !== 'GET') return undefined;

@@ -3,9 +3,7 @@ export type Items<Item> = AsyncIterable<readonly Item[]>;
 
 /** Collects all batches into one array. */
 export async function collectItems<Item>(items: Items<Item>): Promise<readonly Item[]> {
-  const all: (readonly Item[])[] = [];
-  for await (const batch of items) all.push(batch);
-  return all.flat();
+  return (await Array.fromAsync(items)).flat();
 }
 
 /** Maps each batch as it arrives. */

@@ -286,9 +286,8 @@ export function groupByMessage<Said extends { readonly node?: string }>(
   const groups = new Map<string, { readonly said: Said; readonly nodes: string[] }>();
   for (const said of all) {
     const name = JSON.stringify(key(said));
-    const group = groups.get(name) ?? { said, nodes: [] };
+    const group = groups.getOrInsert(name, { said, nodes: [] });
     if (said.node !== undefined) group.nodes.push(said.node);
-    groups.set(name, group);
   }
   return [...groups.values()];
 }

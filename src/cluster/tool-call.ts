@@ -71,8 +71,7 @@ async function hostFor(node: ToolTarget, tool: string, words: readonly string[],
   const ping = [...targetWords(node), 'ping', '--timeout', '15'];
   const pings = async () =>
     (await runTool(localTools.host, 'rabbitmqctl', ping, withSudo(node, { deadline: 60_000 }))).code === 0;
-  const choice = choices.get(host) ?? chooseToolHost(host, localTools, pings);
-  choices.set(host, choice);
+  const choice = choices.getOrInsertComputed(host, () => chooseToolHost(host, localTools, pings));
   choice.catch(() => choices.delete(host));
   const limits = new CommandLimits(options, `${tool} on ${host.name}`);
   return limits.race(choice).finally(() => limits.dispose());

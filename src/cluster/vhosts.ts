@@ -49,9 +49,7 @@ export function sharingReads(cluster: Cluster): Cluster {
   const request: ManagementApi['request'] = (method, path, options) => {
     if (method !== 'GET') return api.request(method, path, options);
     const key = JSON.stringify([path, options?.query]);
-    const answer = reads.get(key) ?? api.request(method, path, options);
-    reads.set(key, answer);
-    return answer;
+    return reads.getOrInsertComputed(key, () => api.request(method, path, options));
   };
   return {
     name,

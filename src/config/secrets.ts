@@ -29,19 +29,17 @@ export class Passwords {
   async username({ value, origin }: Setting<UsernameSource>): Promise<string> {
     if (typeof value === 'string') return value;
     const key = JSON.stringify(value);
-    const fetched = this.#fetched.get(key) ?? readSecretFromSource({ value, origin }, 'username', this.#means.env);
-    this.#fetched.set(key, fetched);
-    return fetched;
+    return this.#fetched.getOrInsertComputed(key, () =>
+      readSecretFromSource({ value, origin }, 'username', this.#means.env),
+    );
   }
 
   /** Throws ConfigError (no file, empty, the command failed) or UsageError (no terminal to ask on). */
   fetch(source: Setting<PasswordSource>, username: string): Promise<string> {
     const key = JSON.stringify([source.value, username]);
-    const cached = this.#fetched.get(key);
-    if (cached) return cached;
-    const fetched = source.value.from === 'prompt' ? this.#ask(source, username) : this.#fetch(source, username);
-    this.#fetched.set(key, fetched);
-    return fetched;
+    return this.#fetched.getOrInsertComputed(key, () =>
+      source.value.from === 'prompt' ? this.#ask(source, username) : this.#fetch(source, username),
+    );
   }
 
   /** Queues prompts, because concurrent ones would compete for input. */

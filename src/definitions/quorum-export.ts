@@ -124,10 +124,7 @@ function withOwnType(queue: Fields, version: string): Fields {
 type PlacedQueue = QueueConversion & { readonly vhost: string };
 
 function convertVhosts(document: Fields, target: ConversionOptions) {
-  const byVhost = new Map<string, Queue[]>();
-  for (const queue of listOf(document, 'queues')) {
-    if (byVhost.get(String(queue.vhost))?.push(queue) === undefined) byVhost.set(String(queue.vhost), [queue]);
-  }
+  const byVhost = Map.groupBy<string, Queue>(listOf(document, 'queues'), ({ vhost }) => String(vhost));
   const [policies, operatorPolicies] = [policiesOf(document, 'policies'), policiesOf(document, 'operator-policies')];
   return [...byVhost].map(([vhost, all]) => {
     const isOwn = (policy: Policy) => policy.vhost === vhost;

@@ -259,9 +259,7 @@ export const textSource = (name: string, text: string): DefinitionsSource =>
 
 /** Reads the whole source into memory. */
 export async function collectBytes({ chunks }: DefinitionsSource): Promise<Buffer> {
-  const all: Uint8Array[] = [];
-  for await (const chunk of chunks()) all.push(chunk);
-  return Buffer.concat(all);
+  return Buffer.concat(await Array.fromAsync(chunks()));
 }
 
 interface GzipOptions {

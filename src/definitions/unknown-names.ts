@@ -83,8 +83,7 @@ export class UnknownNames {
   }
 
   #count(place: UnknownName['place'], name: string, describe: () => Pick<UnknownName, 'meant' | 'example'>) {
-    const names = this.#byPlace.get(place) ?? new Map<string, UnknownName>();
-    this.#byPlace.set(place, names);
+    const names = this.#byPlace.getOrInsertComputed(place, () => new Map<string, UnknownName>());
     if (!names.has(name) && names.size < mostPerPlace) names.set(name, { place, name, count: 0, ...describe() });
     const found = names.get(name);
     if (found) found.count++;

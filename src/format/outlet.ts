@@ -38,9 +38,7 @@ const outletCache = new WeakMap<OutStream, Outlet>();
 
 /** Returns the stream's outlet. It is cached, because its error listener must outlive a single print. */
 export function outlet(stream: OutStream): Outlet {
-  const found = outletCache.get(stream) ?? createOutlet(stream);
-  outletCache.set(stream, found);
-  return found;
+  return outletCache.getOrInsertComputed(stream, () => createOutlet(stream));
 }
 
 function createOutlet(stream: OutStream): Outlet {

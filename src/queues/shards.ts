@@ -39,11 +39,7 @@ export async function withShardsGrouped<Item>(
 
 /** Replaces the shards with one queue at the position of the first. */
 export function groupQueues(queues: readonly Queue[], ownerOf: OwnerOf): readonly Queue[] {
-  const groups = new Map<string | Queue, Queue[]>();
-  for (const queue of queues) {
-    const key = ownerOf(queue.name) ?? queue;
-    groups.set(key, [...(groups.get(key) ?? []), queue]);
-  }
+  const groups = Map.groupBy(queues, (queue) => ownerOf(queue.name) ?? queue);
   return [...groups].map(([key, shards]) => {
     if (typeof key !== 'string') return key;
     const fields = [...new Set(shards.flatMap(Object.keys))];

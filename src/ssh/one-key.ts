@@ -19,8 +19,7 @@ class UnlockedKeys<Key> {
 
   /** Throws KeyLocked, or an Error that says why the file cannot be used. */
   open(file: KeyFile, ask: SshSettings['askSecret']): Promise<Key> {
-    const key = this.#keys.get(file.path) ?? this.#unlock(file, ask);
-    this.#keys.set(file.path, key);
+    const key = this.#keys.getOrInsertComputed(file.path, () => this.#unlock(file, ask));
     // Do not cache a failure: the next host may be able to prompt.
     key.catch(() => this.#keys.delete(file.path));
     return key;

@@ -69,9 +69,7 @@ export function groupClients(connections: readonly Connection[], channels: reado
     const host = /^\[?(.*?)\]?:\d+ -> /.exec(addresses)?.[1] ?? '';
     const name = givenNameOf(connection) ?? '';
     const key = JSON.stringify([user, host, name]);
-    const client = clients.get(key) ?? { user, host, name, connections: [], channels: [] };
-    clients.set(key, client);
-    return client;
+    return clients.getOrInsert(key, { user, host, name, connections: [], channels: [] });
   };
   for (const connection of connections) clientOf(connection).connections.push(connection);
   const byName = new Map(connections.map((one) => [one.name, one]));

@@ -161,8 +161,7 @@ export class Slots {
   /** `time`: ms since 1970, never before `start`. */
   add(name: string, time: number, value: number | null, keep: SlotAggregate = 'largest'): void {
     const at = this.#slotOf(time);
-    const series = this.#series.get(name) ?? { keep, values: [] };
-    this.#series.set(name, series);
+    const series = this.#series.getOrInsert(name, { keep, values: [] });
     series.values[at] = worse(series.values[at] ?? null, value, keep);
   }
 

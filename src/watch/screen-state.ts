@@ -107,10 +107,9 @@ export class History {
 }
 
 function push(series: Map<string, Samples>, name: string, value: number | null): void {
-  const values = series.get(name) ?? [];
+  const values = series.getOrInsert(name, []);
   values.push(value);
   if (values.length > maxSamples) values.shift();
-  series.set(name, values);
 }
 
 /** Drops series that are no longer listed, because a cluster keeps creating new queues. */

@@ -79,7 +79,7 @@ export async function measureFlows(api: ManagementApi, window: Window, now: () =
   ]);
   const consumersOf = new Map<string, FlowClient[]>();
   for (const { queue, channel_details: { user, peer_host: host } = {} } of consumers)
-    if (user !== undefined) append(consumersOf, objectKey(queue ?? {}), { user, host });
+    if (user !== undefined) consumersOf.getOrInsert(objectKey(queue ?? {}), []).push({ user, host });
   const found: MeasuredFlow[] = [];
   const changing = new Map<string, (FlowClient & { vhost: string; queue: Queue })[]>();
   for (const { queue: of, published: feed, taken } of queues) {
@@ -88,7 +88,8 @@ export async function measureFlows(api: ManagementApi, window: Window, now: () =
     found.push({ vhost, queue, of, direction: 'publish', ...feed, clients: [] });
     found.push({ vhost, queue, of, direction: 'consume', ...taken, clients, feed, hasMessages: hasMessages(of) });
     if (mayChangeName(of))
-      for (const client of clients) append(changing, `${vhost}\0${client.user}`, { ...client, vhost, queue: of });
+      for (const client of clients)
+        changing.getOrInsert(`${vhost}\0${client.user}`, []).push({ ...client, vhost, queue: of });
   }
   for (const own of changing.values()) {
     const [{ vhost = '', user = '' } = {}] = own;
@@ -121,10 +122,6 @@ export async function measureFlows(api: ManagementApi, window: Window, now: () =
     stepMs,
     connections: new Set(users.flatMap(({ channels }) => channels.map((one) => one.connection_details?.name))),
   };
-}
-
-function append<Item>(lists: Map<string, Item[]>, key: string, item: Item): void {
-  if (lists.get(key)?.push(item) === undefined) lists.set(key, [item]);
 }
 
 function distinct(clients: readonly FlowClient[]): readonly FlowClient[] {

@@ -11,9 +11,7 @@ const lists = new WeakMap<Snapshot, Promise<readonly Connection[]>>();
 
 /** Lists the connections that the statistics have, once for all checks of a snapshot. Throws API errors. */
 export function connectionsOf(snapshot: Snapshot, { node }: AnsweringNode): Promise<readonly Connection[]> {
-  const list = lists.get(snapshot) ?? listConnections(node.api, columns);
-  lists.set(snapshot, list);
-  return list;
+  return lists.getOrInsertComputed(snapshot, () => listConnections(node.api, columns));
 }
 
 /**

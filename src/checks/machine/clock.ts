@@ -90,9 +90,7 @@ const readings = new WeakMap<NodeAnswers, ReturnType<typeof clockOffset>>();
 export function readMachineOnce(member: NodeAnswers, nodes: readonly NodeAnswers[]): ReturnType<typeof clockOffset> {
   const pid = String(rowOf(member.name, nodes)?.os_pid);
   const argv = ['sh', '-c', `date +%s.%N || exit\n(${limitScript})\nexit 0`, 'rabbitctl', pid, '/proc'];
-  const reading = readings.get(member) ?? clockOffset(member.node.host, argv);
-  readings.set(member, reading);
-  return reading;
+  return readings.getOrInsertComputed(member, () => clockOffset(member.node.host, argv));
 }
 
 /** Measures a machine's clock offset, from the first line that `argv` prints. Throws CheckFailed if `date` prints no time, and the errors of Host.run. */

@@ -214,11 +214,8 @@ export function findCancelled(
 ): Cancellation {
   const count = counterOf(now);
   const [known, byName] = [new Set(before), new Map(open.map((one) => [one.name, one]))];
-  const newOfClient = new Map<string | undefined, Connection[]>();
-  for (const one of open.filter(({ name = '' }) => !known.has(name) && !name.startsWith('<'))) {
-    const client = clientOf(one);
-    if (newOfClient.get(client)?.push(one) === undefined) newOfClient.set(client, [one]);
-  }
+  const opened = open.filter(({ name = '' }) => !known.has(name) && !name.startsWith('<'));
+  const newOfClient = Map.groupBy<string | undefined, Connection>(opened, clientOf);
   const judged = stillMissing(consumers, now).map((one) => {
     const same = byName.get(one.connection);
     const candidates = same ? [same] : (newOfClient.get(one.client) ?? []);

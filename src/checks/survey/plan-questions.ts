@@ -14,9 +14,7 @@ const answers = new WeakMap<MemberSurvey, Promise<PlanAnswers>>();
 
 /** Asks the node once for each survey. Throws like `readNodePlugins`. */
 export function askForPlan(surveyed: MemberSurvey): Promise<PlanAnswers> {
-  const answer = answers.get(surveyed) ?? ask(surveyed);
-  answers.set(surveyed, answer);
-  return answer;
+  return answers.getOrInsertComputed(surveyed, () => ask(surveyed));
 }
 
 async function ask({ member }: MemberSurvey): Promise<PlanAnswers> {

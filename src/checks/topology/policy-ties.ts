@@ -93,9 +93,7 @@ async function suspectsByVhost(api: ManagementApi, inUse: ReadonlySet<string>) {
   const rivals = new Map<string, readonly Rivals[]>();
   const idle = new Map<string, Set<IdlePolicy>>();
   for (const kind of ['policies', 'operator-policies'] as const) {
-    const byVhost = new Map<string, readonly Policy[]>();
-    for (const policy of await listPolicies(api, undefined, kind))
-      byVhost.set(policy.vhost ?? '', [...(byVhost.get(policy.vhost ?? '') ?? []), policy]);
+    const byVhost = Map.groupBy(await listPolicies(api, undefined, kind), ({ vhost }) => vhost ?? '');
     for (const [vhost, policies] of byVhost) {
       if (sharePriority(policies))
         rivals.set(vhost, [...(rivals.get(vhost) ?? []), { kind, policies, ties: new Map() }]);

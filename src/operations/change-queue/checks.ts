@@ -15,7 +15,6 @@ import { hasRelaxedNodes, type PlannedQueue, type VhostPlan } from '../../runs/m
 import { exchangeShovelWarning } from '../../runs/migration/plan/window-checks.ts';
 import { linkVerdicts } from '../../runs/migration/run-plan.ts';
 import { amqp10Blockers } from '../../runs/steps/moved-messages.ts';
-import { grouped } from '../../runs/vhosts/bindings.ts';
 import { about, allowedBy } from '../../runs/vhosts/findings.ts';
 import { readRings, ringVerdicts } from '../../runs/vhosts/hash-rings.ts';
 import { commandToType } from '../../text/advice.ts';
@@ -31,7 +30,7 @@ export async function changeVerdicts(
   overrides: readonly Override[],
 ): Promise<readonly Verdict[]> {
   const { queues } = plan;
-  const refusals = [...grouped(refused, ({ reason }) => reason)].flatMap(([reason, group]) =>
+  const refusals = [...Map.groupBy(refused, ({ reason }) => reason)].flatMap(([reason, group]) =>
     about('blocker', group, `a queue cannot be changed if ${reason}`),
   );
   const own = toVerdicts(

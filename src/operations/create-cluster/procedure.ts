@@ -121,9 +121,7 @@ async function checkLockout(
 const passwords = new WeakMap<Engine, NewPasswords>();
 
 function passwordsOf(engine: Engine): NewPasswords {
-  const known = passwords.get(engine) ?? newPasswords(engine);
-  passwords.set(engine, known);
-  return known;
+  return passwords.getOrInsertComputed(engine, () => newPasswords(engine));
 }
 
 /**
@@ -179,8 +177,7 @@ async function fetchCurrentDefinitions(
   { api }: Cluster,
   limits: RequestOptions = {},
 ): Promise<Readonly<Record<string, unknown>>> {
-  const chunks: Uint8Array[] = [];
-  for await (const chunk of exportDefinitions(api, undefined, limits)) chunks.push(chunk);
+  const chunks = await Array.fromAsync(exportDefinitions(api, undefined, limits));
   return parseJson(Buffer.concat(chunks).toString(), true) as Readonly<Record<string, unknown>>;
 }
 

@@ -101,8 +101,14 @@ export class Tally {
     }
     const { queue, reason, exchange, routingKey, expiration } = origin;
     const key = JSON.stringify([queue, reason]);
-    const group = this.#groups.get(key) ?? { queue, reason, messages: 0, bytes: 0, waiting: 0, needsEntrance: false };
-    this.#groups.set(key, group);
+    const group = this.#groups.getOrInsert(key, {
+      queue,
+      reason,
+      messages: 0,
+      bytes: 0,
+      waiting: 0,
+      needsEntrance: false,
+    });
     group.messages++;
     group.bytes += message.body.length;
     group.needsEntrance ||= exchange !== '' || !fitsDefaultExchange(queue, { ...message, routingKey });

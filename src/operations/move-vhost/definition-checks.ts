@@ -14,7 +14,6 @@ import { permitsAll, refusedRetries } from '../../queues/rules/entrance.ts';
 import { policyDefinitionOf } from '../../queues/rules/policy.ts';
 import { bytesIn, lengthLimitsOf } from '../../queues/rules/room.ts';
 import { bindingText } from '../../queues/rules/routes.ts';
-import { grouped } from '../../runs/vhosts/bindings.ts';
 import { about } from '../../runs/vhosts/findings.ts';
 import { commandInCluster, commandToType, lines } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
@@ -68,7 +67,7 @@ export const liftedBy = (override: Override, found: readonly RunFinding[]): read
 export const levelOfMove = ({ definitionsOnly }: MoveOptions) => (definitionsOnly ? 'warning' : 'blocker');
 
 const refusals = ({ options, comparison }: Judged): readonly RunFinding[] =>
-  [...grouped(comparison.refused, ({ problem }) => problem)].map(([problem, all]) => {
+  [...Map.groupBy(comparison.refused, ({ problem }) => problem)].map(([problem, all]) => {
     const isCertain = all[0]?.effect !== 'uncertain';
     return {
       level: isCertain ? 'blocker' : 'warning',
@@ -128,7 +127,7 @@ function otherSettings({ options, source, target, comparison }: Judged): readonl
       .map((key) => ({ name, key }));
   });
   const list = commandInCluster(options.to, 'list_policies', [], { vhost: options.vhost });
-  return [...grouped(changes, ({ key }) => key)].flatMap(([key, queues]) =>
+  return [...Map.groupBy(changes, ({ key }) => key)].flatMap(([key, queues]) =>
     liftedBy(
       'message-loss',
       about(
@@ -228,7 +227,7 @@ function notCopied({ options: { vhost, from, to }, source, target, comparison }:
   const ofUsers = `The limits of a user count in all virtual hosts. To compare them: ${commandInCluster(to, 'list_user_limits', [], { global: true })}`;
   return [
     // A finding shows only a few names, which must not hide a kind.
-    ...[...grouped(kept, ({ kind }) => kind)].flatMap(([kind, some]) =>
+    ...[...Map.groupBy(kept, ({ kind }) => kind)].flatMap(([kind, some]) =>
       named(some.map(settingText), kind === 'user-limit' ? ofUsers : undefined),
     ),
     ...named(retagged.map(({ name }) => `tags of user ${name}`)),

@@ -32,9 +32,7 @@ export async function vhostMoveCommand(input: Input): Promise<Result> {
       await reachThroughAnyMember(other);
     return other;
   };
-  const spec = moveVhostSpec(
-    (name) => opened.get(name) ?? (opened.set(name, open(name)).get(name) as Promise<Cluster>),
-  );
+  const spec = moveVhostSpec((name) => opened.getOrInsertComputed(name, () => open(name)));
   cluster.amqpUrl = flags['amqp-url'];
   if (args.action === 'resume' || args.action === 'abort') {
     await reachForAction(spec, args.action, input);

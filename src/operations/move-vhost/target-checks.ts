@@ -11,7 +11,6 @@ import { judgePolicyWrites } from '../../definitions/policy-losses.ts';
 import { keysFor, winningPolicies } from '../../queues/policies.ts';
 import type { VhostPolicies } from '../../queues/rules/policy.ts';
 import { alternateOf, bindingText, type Routes, reachedQueues } from '../../queues/rules/routes.ts';
-import { grouped } from '../../runs/vhosts/bindings.ts';
 import { about } from '../../runs/vhosts/findings.ts';
 import { commandInCluster } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
@@ -119,7 +118,7 @@ function crossingBindings({ target, comparison: { missing } }: Judged, own: Read
 /** Without the bindings of other queues, which keeps the search short. */
 function routesTo(own: ReadonlySet<string>, { exchanges, bindings, policies }: Judged['target']): Routes {
   const leading = bindings.filter((one) => one.destination_type !== 'queue' || own.has(one.destination ?? ''));
-  const bySource = grouped(leading, ({ source = '' }) => source);
+  const bySource = Map.groupBy(leading, ({ source = '' }) => source);
   return new Map(
     exchanges.map(({ name = '', type = '', ...exchange }) => [
       name,

@@ -26,9 +26,7 @@ export const planRestart: Procedure<RestartPlan>['plan'] = async (cluster, { mem
   const file = requested.put === undefined ? undefined : readSettingsFile(requested.put);
   const outlooks = new Map<string, Promise<Outlook>>();
   const outlookOf = (surveyed: MemberSurvey): Promise<Outlook> => {
-    const outlook = outlooks.get(surveyed.name) ?? lookAhead(surveyed, requested, file?.content);
-    outlooks.set(surveyed.name, outlook);
-    return outlook;
+    return outlooks.getOrInsertComputed(surveyed.name, () => lookAhead(surveyed, requested, file?.content));
   };
   const isSkipped = async (surveyed: MemberSurvey) => (await outlookOf(surveyed)).reasons?.length === 0;
   // The checks treat a skipped node like one that --nodes excludes.

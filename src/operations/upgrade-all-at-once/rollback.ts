@@ -35,8 +35,9 @@ import {
  * unless the new version may have been up on one of them: it may have confirmed messages since.
  */
 export const planAllAtOnceRollback: Procedure['planRollback'] = async (engine, node) => {
-  const surveys = surveysByRun.get(engine) ?? engine.plan.nodes.map((planned) => surveyNode(engine, planned));
-  surveysByRun.set(engine, surveys);
+  const surveys = surveysByRun.getOrInsertComputed(engine, () =>
+    engine.plan.nodes.map((planned) => surveyNode(engine, planned)),
+  );
   const found = (await Promise.allSettled(surveys)).flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
   // Each node's own call reports its failure, and the engine decides whether it may be skipped.
   const own = await surveys[engine.plan.nodes.indexOf(node)];

@@ -56,11 +56,7 @@ function merged(
   keyOf: (verdict: Verdict) => string | false | undefined,
   join: (group: readonly Verdict[], key: string) => readonly Verdict[],
 ): readonly Verdict[] {
-  const groups = new Map<unknown, Verdict[]>();
-  for (const verdict of verdicts) {
-    const key = keyOf(verdict) || verdict;
-    if (groups.get(key)?.push(verdict) === undefined) groups.set(key, [verdict]);
-  }
+  const groups = Map.groupBy(verdicts, (verdict) => keyOf(verdict) || verdict);
   return [...groups].flatMap(([key, group]) => (typeof key === 'string' ? join(group, key) : group));
 }
 

@@ -24,8 +24,7 @@ export function isAccepted({ plan }: HasPlan, { override, findings }: Consent): 
 /** True if `resume --accept` has accepted this finding. The journal hides what looks like a secret. */
 export function wasNamed(accepted: Plan['accepted'], finding: string): boolean {
   if (accepted === undefined || accepted.length === 0) return false;
-  const known = sets.get(accepted) ?? new Set(accepted);
-  sets.set(accepted, known);
+  const known = sets.getOrInsertComputed(accepted, () => new Set(accepted));
   return known.has(finding) || known.has(hideSecrets(finding));
 }
 

@@ -26,7 +26,7 @@ import { commandToType } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import type { ClosingWords } from '../engine/procedure.ts';
 import { demandOneSide } from '../steps/one-side.ts';
-import { addBinding, grouped } from '../vhosts/bindings.ts';
+import { addBinding } from '../vhosts/bindings.ts';
 import { demandWholeVhost } from '../vhosts/half-created.ts';
 import { grant, returnPermissions } from '../vhosts/permissions.ts';
 import { explicitBindings, missingBindings } from './bindings.ts';
@@ -188,7 +188,7 @@ export async function federate(run: MigrationRun, into: string): Promise<void> {
   const [old, present, policies] = await Promise.all([run.queues(), run.queues(into), listPolicies(api, into)]);
   const queues = [...present.values()].filter((queue) => old.has(queue.name ?? '') && typeOfQueue(queue) !== 'stream');
   let number = 0;
-  for (const [original, group] of grouped(queues, ({ policy }) => policy ?? '')) {
+  for (const [original, group] of Map.groupBy(queues, ({ policy }) => policy ?? '')) {
     const keys = without(/^federation-/, policies.find(({ name }) => name === original)?.definition);
     for (const { pattern } of exactPatterns(group.map(({ name = '' }) => name))) {
       await writePolicy(run, into, {

@@ -5,7 +5,7 @@ import { type Binding, hasVoidValue, listBindings } from '../../api/topology.ts'
 import { joinNames } from '../../checks/finding.ts';
 import { CheckFailed } from '../../errors.ts';
 import { bindingText, readRoutes, voidAdvice, voidBindings, voidProblem } from '../../queues/rules/routes.ts';
-import { grouped, lacking } from '../vhosts/bindings.ts';
+import { lacking } from '../vhosts/bindings.ts';
 import type { MigrationRun } from './migration-run.ts';
 import { isTemporary, temporaryName } from './plan/record.ts';
 import { isLeased } from './plan/targets.ts';
@@ -54,4 +54,4 @@ export async function missingBindings(run: MigrationRun, vhost: string, wanted: 
   return lacking(await explicitBindings(run, vhost), wanted);
 }
 
-export const byQueue = (bindings: readonly Binding[]) => grouped(bindings, ({ destination = '' }) => destination);
+export const byQueue = (bindings: readonly Binding[]) => Map.groupBy(bindings, ({ destination = '' }) => destination);

@@ -14,7 +14,6 @@ import { currentPolicy, exactPatterns, withDefaults } from '../../queues/quorum/
 import { limitOf, policyDefinitionOf } from '../../queues/rules/policy.ts';
 import { overflowInMove } from '../../queues/rules/room.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
-import { grouped } from '../vhosts/bindings.ts';
 import { allowsLoss, awaitQuorumCounts, excessFinding, mayDropExcess, readPolicies } from './counts.ts';
 import { priorityAbove } from './entrances.ts';
 import { removeTemporaryPolicies, writePolicy } from './holding.ts';
@@ -79,7 +78,7 @@ export async function refuseOverflow(run: MigrationRun, vhost: string, names: re
       ? []
       : [{ name, original: policy?.name ?? '', definition }];
   });
-  for (const group of grouped(needs, ({ original }) => original).values()) {
+  for (const group of Map.groupBy(needs, ({ original }) => original).values()) {
     for (const { pattern } of exactPatterns(group.map(({ name }) => name))) {
       await writePolicy(run, vhost, {
         name: `${prefix}${digest(pattern)}`,

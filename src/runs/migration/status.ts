@@ -12,7 +12,6 @@ import { commandToType } from '../../text/advice.ts';
 import { andMore } from '../../text/first-few.ts';
 import type { RunProgress } from '../engine/procedure.ts';
 import type { QueueStatus } from '../progress/status-text.ts';
-import { grouped } from '../vhosts/bindings.ts';
 import { connectionsIn, connectionText, hasNoUser } from '../vhosts/connections.ts';
 import { nextCommands } from './beside.ts';
 import { bufferOf } from './buffers.ts';
@@ -105,7 +104,7 @@ async function placesOf(
 function queueLines(places: readonly QueueStatus[], isBeside: boolean): readonly string[] {
   const text = ({ queue, vhost, name, type, messages }: QueueStatus) =>
     `${messages ?? 'an unknown number'} in ${name === queue ? `the ${type} queue` : name}${isBeside ? ` of ${vhost}` : ''}`;
-  const lines = [...grouped(places, ({ queue }) => queue)].map(([queue, holders]) => {
+  const lines = [...Map.groupBy(places, ({ queue }) => queue)].map(([queue, holders]) => {
     const shown = holders.filter(({ name, messages }) => name === queue || messages !== 0).map(text);
     const gap = holders.some(({ name }) => name === queue) ? [] : ['deleted and not yet declared again'];
     return `  ${queue}: ${[...gap, ...shown].join(', ')}`;

@@ -164,8 +164,7 @@ function statesOf(events: RecordedRun['events']): ReadonlyMap<string, readonly S
   for (const event of events) {
     if (event.event !== 'state' && event.event !== 'state-done') continue;
     const { state, time } = event;
-    const list = states.get(event.node ?? '') ?? [];
-    states.set(event.node ?? '', list);
+    const list = states.getOrInsert(event.node ?? '', []);
     if (event.event === 'state') list.push({ state, began: time });
     else if (!event.already) {
       const { seconds, waited } = event;

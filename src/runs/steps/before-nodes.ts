@@ -102,9 +102,8 @@ export async function writeDefinitions(
   file: string,
   timeout: number,
 ): Promise<void> {
-  const chunks: Uint8Array[] = [];
   const waiting = { deadline: timeout * 1000, signal };
-  for await (const chunk of exportDefinitions(cluster.api, undefined, waiting)) chunks.push(chunk);
+  const chunks = await Array.fromAsync(exportDefinitions(cluster.api, undefined, waiting));
   const definitions = withoutLock(Buffer.concat(chunks).toString());
   verifyDefinitionsText(definitions, `the export of ${cluster.name}`);
   await writingFile(file, async () => writeAtomically(file, definitions));

@@ -130,8 +130,7 @@ const noTrialInContainer = noTrial('it cannot be isolated inside the container')
 async function readSteps({ cluster, plan, signal }: TrialScope) {
   const deadline = (plan.options.timeouts.export ?? defaultTimeouts.export) * 1000;
   try {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of exportDefinitions(cluster.api, undefined, { deadline, signal })) chunks.push(chunk);
+    const chunks = await Array.fromAsync(exportDefinitions(cluster.api, undefined, { deadline, signal }));
     const text = Buffer.concat(chunks).toString();
     verifyDefinitionsText(text, `the export of ${cluster.name}`);
     const definitions = asRecord(parseJson(withoutLock(text), true));

@@ -7,7 +7,7 @@ import { type Binding, type BindingEnds, bind, bindingsBetween, sameArguments, u
 export function lacking(current: readonly Binding[], wanted: readonly Binding[]): readonly Binding[] {
   const keyOf = (binding: Binding) =>
     JSON.stringify([binding.source, binding.destination_type, binding.destination, binding.routing_key]);
-  const present = grouped(current, keyOf);
+  const present = Map.groupBy(current, keyOf);
   return wanted.filter(
     (binding) =>
       !present.get(keyOf(binding))?.some((other) => sameArguments({ ...other.arguments }, { ...binding.arguments })),
@@ -34,10 +34,4 @@ export async function bindAgain(run: { readonly api: ManagementApi }, vhost: str
 function endsOf(vhost: string, binding: Binding): BindingEnds {
   const { source, destination, destination_type } = given('binding', binding);
   return { vhost, source, destination, destination_type: destination_type === 'queue' ? 'queue' : 'exchange' };
-}
-
-export function grouped<T>(items: readonly T[], keyOf: (item: T) => string): ReadonlyMap<string, readonly T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) if (groups.get(keyOf(item))?.push(item) === undefined) groups.set(keyOf(item), [item]);
-  return groups;
 }
