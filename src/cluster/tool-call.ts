@@ -73,8 +73,8 @@ async function hostFor(node: ToolTarget, tool: string, words: readonly string[],
     (await runTool(localTools.host, 'rabbitmqctl', ping, withSudo(node, { deadline: 60_000 }))).code === 0;
   const choice = choices.getOrInsertComputed(host, () => chooseToolHost(host, localTools, pings));
   choice.catch(() => choices.delete(host));
-  const limits = new CommandLimits(options, `${tool} on ${host.name}`);
-  return limits.race(choice).finally(() => limits.dispose());
+  using limits = new CommandLimits(options, `${tool} on ${host.name}`);
+  return await limits.race(choice);
 }
 
 const targetWords = (node: ToolTarget): readonly string[] => ['--node', node.name, ...longnames(node)];

@@ -20,15 +20,11 @@ export function cacheDirectory(env: Environment, windows = isWindows): string {
 /** Returns undefined if other users can read or write the file. Throws file system errors, including ENOENT. */
 export async function readPrivate(file: string, windows = isWindows): Promise<string | undefined> {
   // Check and read through one handle, because the file could be replaced in between.
-  const handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
-    const stats = await handle.stat();
-    const isOwn = windows || ((stats.mode & 0o077) === 0 && stats.uid === process.getuid?.());
-    if (!stats.isFile() || !isOwn) return undefined;
-    return await handle.readFile('utf8');
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  const stats = await handle.stat();
+  const isOwn = windows || ((stats.mode & 0o077) === 0 && stats.uid === process.getuid?.());
+  if (!stats.isFile() || !isOwn) return undefined;
+  return await handle.readFile('utf8');
 }
 
 /** Writes the file atomically, with access for its owner only. Throws file system errors. */

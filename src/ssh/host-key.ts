@@ -126,15 +126,11 @@ async function createIfMissing(file: string): Promise<boolean> {
 }
 
 async function endsInNewline(file: string): Promise<boolean> {
-  const handle = await open(file, 'r');
-  try {
-    const { size } = await handle.stat();
-    if (size === 0) return true;
-    const { bytesRead, buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);
-    return bytesRead === 0 || buffer[0] === 0x0a;
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(file, 'r');
+  const { size } = await handle.stat();
+  if (size === 0) return true;
+  const { bytesRead, buffer } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);
+  return bytesRead === 0 || buffer[0] === 0x0a;
 }
 
 function unknownKeyError(host: ResolvedHost, name: string, key: string, elsewhere: readonly KnownHost[]): CliError {

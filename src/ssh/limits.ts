@@ -74,7 +74,7 @@ export class CommandLimits {
     return (Date.now() - this.began) / 1000;
   }
 
-  dispose(): void {
+  [Symbol.dispose](): void {
     clearTimeout(this.#timer);
     this.#signal?.removeEventListener('abort', this.#interrupt);
   }

@@ -35,7 +35,7 @@ class LocalHost implements Host {
 
   async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     this.#debug(`${this.name}: ${redactedLine(argv)}`);
-    const limits = new CommandLimits(options.terminal ? withoutCtrlC(options) : options, commandName(argv));
+    using limits = new CommandLimits(options.terminal ? withoutCtrlC(options) : options, commandName(argv));
     try {
       limits.check(); // do not start an aborted command
       options.onStart?.();
@@ -45,8 +45,6 @@ class LocalHost implements Host {
       const failure = spawnFailureOutput(error, argv, options);
       if (failure) return { ...failure, seconds: limits.seconds };
       throw error;
-    } finally {
-      limits.dispose();
     }
   }
 

@@ -47,16 +47,11 @@ export class OpenSshHost implements Host {
     this.#settings.debug?.(`${this.name}: ${redactedLine(argv)} (via ssh)`);
     const filter = options.terminal ? undefined : new CommandOutputFilter(this.name, this.#settings.debug);
     const line = commandLine(filter?.argvFor(argv) ?? argv, options);
-    const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
+    using limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
     const watchdog = new StartWatchdog(limits, this.name, this.#settings.warn);
     filter?.onBegun(() => watchdog.stop());
     let stderrTail = '';
-    try {
-      await this.#slots.enterUnless((entering) => limits.race(entering));
-    } catch (error) {
-      limits.dispose();
-      throw error;
-    }
+    await this.#slots.enterUnless((entering) => limits.race(entering));
     try {
       const master = await limits.race(this.#connected());
       options.onStart?.();
@@ -75,7 +70,6 @@ export class OpenSshHost implements Host {
       this.#lastUse = Date.now();
       this.#slots.leave();
       watchdog.stop();
-      limits.dispose();
     }
   }
 

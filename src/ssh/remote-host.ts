@@ -52,7 +52,7 @@ export class RemoteHost implements Host {
     const terminal = options.terminal ? terminalSize() : undefined;
     const filter = terminal ? undefined : new CommandOutputFilter(this.name, this.#debug);
     const line = commandLine(filter?.argvFor(argv) ?? argv, options);
-    const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
+    using limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
     const watchdog = new StartWatchdog(limits, this.name, (line) => this.#warnOnce(line));
     filter?.onBegun(() => watchdog.stop());
     this.#debug(`${this.name}: ${redactedLine(argv)}`);
@@ -77,7 +77,6 @@ export class RemoteHost implements Host {
       }
     } finally {
       watchdog.stop();
-      limits.dispose();
     }
   }
 

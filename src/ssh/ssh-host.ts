@@ -39,14 +39,10 @@ class SshHost implements Host {
 
   async run(argv: readonly string[], options: ExecOptions = {}): Promise<Output> {
     const { signal, deadline, ...rest } = options;
-    const limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
+    using limits = new CommandLimits(options, `${commandName(argv)} on ${this.name}`);
     // One deadline from the call on, whichever client is used.
     const limited = signal === undefined && deadline === undefined ? rest : { ...rest, signal: limits.signal };
-    try {
-      return await this.#withClient((host) => host.run(argv, limited), limits);
-    } finally {
-      limits.dispose();
-    }
+    return await this.#withClient((host) => host.run(argv, limited), limits);
   }
 
   async connect(host: string, port: number): Promise<Duplex> {

@@ -50,7 +50,7 @@ class PrefixedHost implements Host {
 
   /** Discards the prefix's own output. Killing `docker exec` does not stop the process inside, so that is killed by its pid. */
   async #runInside(words: readonly string[], options: ExecOptions): Promise<Output> {
-    const limits = new CommandLimits(options, `${commandName(words)} on ${this.name}`);
+    using limits = new CommandLimits(options, `${commandName(words)} on ${this.name}`);
     limits.check(); // do not start an aborted command
     const filter = new CommandOutputFilter(this.name, this.#debug);
     const detach = new AbortController();
@@ -86,15 +86,11 @@ class PrefixedHost implements Host {
       await this.#host.run([...this.#prefix, ...killArgv(ids, signal)]);
     };
     const streams = { stdin: null, stdout: filter.stdout, stderr: filter.stderr };
-    try {
-      const output = await follow({ streams, exited, end, abandon: () => detach.abort() }, options, limits);
-      const container = containerOf(this.#prefix, this.#host);
-      if (container !== undefined && filter.stderr.ids === undefined) throw notEntered(container, filter.noiseBefore);
-      filter.assertStarted(this.name, `Is ${engine} responding on the host?`);
-      return output;
-    } finally {
-      limits.dispose();
-    }
+    const output = await follow({ streams, exited, end, abandon: () => detach.abort() }, options, limits);
+    const container = containerOf(this.#prefix, this.#host);
+    if (container !== undefined && filter.stderr.ids === undefined) throw notEntered(container, filter.noiseBefore);
+    filter.assertStarted(this.name, `Is ${engine} responding on the host?`);
+    return output;
   }
 
   /** `docker exec -i` gives a terminal only with -t; options may stand before the verb: `kubectl -n prod exec`. */

@@ -151,33 +151,29 @@ async function upload(
   report: ReportRestoreProgress,
 ): Promise<void> {
   const { size } = await readingFile(file, () => stat(file));
-  const source = await readingFile(file, () => open(file, 'r'));
-  try {
-    let tenth = -1;
-    for (let sent = await uploadedBytes(member, home, sha256, size); sent < size;) {
-      signal.throwIfAborted();
-      if (Math.floor((sent / size) * 10) > tenth) {
-        tenth = Math.floor((sent / size) * 10);
-        report(`sent ${Math.floor(sent / 1e6)} of ${megabytes(size)}`);
-      }
-      const chunk = Buffer.alloc(Math.min(chunkSize, size - sent));
-      await readingFile(file, () => source.read(chunk, 0, chunk.length, sent));
-      const { code, stderr } = await runDataScript(
-        member,
-        withBrokerPaths(member.name) + appendScript,
-        [home, shortHash(sha256), String(sent)],
-        chunk,
-      );
-      if (code !== 0) {
-        throw new CheckFailed(`the data cannot be sent to the machine of ${member.name}`, {
-          node: member.name,
-          hint: stderr.trim(),
-        });
-      }
-      sent += chunk.length;
+  await using source = await readingFile(file, () => open(file, 'r'));
+  let tenth = -1;
+  for (let sent = await uploadedBytes(member, home, sha256, size); sent < size;) {
+    signal.throwIfAborted();
+    if (Math.floor((sent / size) * 10) > tenth) {
+      tenth = Math.floor((sent / size) * 10);
+      report(`sent ${Math.floor(sent / 1e6)} of ${megabytes(size)}`);
     }
-  } finally {
-    await source.close();
+    const chunk = Buffer.alloc(Math.min(chunkSize, size - sent));
+    await readingFile(file, () => source.read(chunk, 0, chunk.length, sent));
+    const { code, stderr } = await runDataScript(
+      member,
+      withBrokerPaths(member.name) + appendScript,
+      [home, shortHash(sha256), String(sent)],
+      chunk,
+    );
+    if (code !== 0) {
+      throw new CheckFailed(`the data cannot be sent to the machine of ${member.name}`, {
+        node: member.name,
+        hint: stderr.trim(),
+      });
+    }
+    sent += chunk.length;
   }
 }
 

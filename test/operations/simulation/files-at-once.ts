@@ -24,6 +24,7 @@ export const open = async (file: string, flags: string, mode?: number) => {
     appendFile: write,
     sync: async () => {},
     close: async () => closeSync(descriptor),
+    [Symbol.asyncDispose]: async () => closeSync(descriptor),
   };
 };
 
