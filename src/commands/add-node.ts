@@ -1,16 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.ts';
-import { flag, rabbitctlOnly } from '../cli/flags/input.ts';
-import {
-  customCommandFlags,
-  nodeArguments,
-  overrideFlags,
-  runFlags,
-  syncCookie,
-  timeoutFlag,
-} from '../cli/flags/operations.ts';
+import { nodeArguments, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { addNodeSpec } from '../operations/add-node/spec.ts';
+import { addNodeOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 import { nodeOperation } from '../runs/runner/dispatch.ts';
 
@@ -33,14 +27,8 @@ export default class AddNode extends BaseCommand<typeof AddNode> {
   static override guide = 'docs/nodes.md';
   static override args = nodeArguments;
   static override flags = {
-    install: rabbitctlOnly(flag("set up a bare Debian machine with the members' packages and settings; adds replicas")),
-    ram: rabbitctlOnly(flag('join as a RAM node (before RabbitMQ 4.3, without Khepri)')),
-    'sync-cookie': syncCookie,
-    'with-replicas': rabbitctlOnly(
-      flag('give the node a replica of each quorum queue and stream; a terminal prompts for this'),
-    ),
+    ...optionFlags(addNodeOptions),
     ...runFlags,
-    ...customCommandFlags,
     ...timeoutFlag(addNodeSpec),
     ...overrideFlags(addNodeSpec),
   };

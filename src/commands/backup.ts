@@ -1,15 +1,14 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import { belongsTo, flag, rabbitctlOnly } from '../cli/flags/input.ts';
-import { backupArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { backupArguments, overrideFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { rollingFlags } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { runBackup } from '../operations/backup/entry.ts';
 import { backupSpec } from '../operations/backup/spec.ts';
+import { backupOptions } from '../run-options/backups.ts';
 import { parseDirectoryArguments } from '../runs/options/directory-arguments.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
-
-// With --cold, the options for restarting a node also apply.
-const { 'backup-dir': _directory, 'cold-backup': _cold, ...coldBackupFlags } = restartNodeFlags;
 
 export default class Backup extends BaseCommand<typeof Backup> {
   static override readonly section = 'whole_cluster';
@@ -26,14 +25,8 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override guide = 'docs/backup.md';
   static override args = backupArguments;
   static override flags = {
-    cold: rabbitctlOnly(flag('include the data directories: stop, copy and start one node at a time')),
-    'with-secrets': rabbitctlOnly(flag('include private keys and the Erlang cookie')),
-    ...coldBackupFlags,
-    soak: belongsTo(['cold'], coldBackupFlags.soak),
-    'hook-before': belongsTo(['cold'], coldBackupFlags['hook-before']),
-    'hook-after': belongsTo(['cold'], coldBackupFlags['hook-after']),
-    'sync-mirrors': belongsTo(['cold'], coldBackupFlags['sync-mirrors']),
-    'keep-connections': belongsTo(['cold'], coldBackupFlags['keep-connections']),
+    ...optionFlags(backupOptions),
+    ...rollingFlags,
     ...timeoutFlag(backupSpec),
     ...overrideFlags(backupSpec),
   };

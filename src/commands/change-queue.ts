@@ -7,7 +7,7 @@ import { pattern } from '../cli/flags/topology.ts';
 import type { Result } from '../format/result.ts';
 import { changeCommand } from '../operations/change-queue/entry.ts';
 import { changeQueueSpec } from '../operations/change-queue/spec.ts';
-import { parseNamedAction } from '../runs/options/named-action.ts';
+import { parseAction } from '../run-options/actions.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { queueArguments } from '../versions/refusals/accepted-keys.ts';
 
@@ -49,8 +49,8 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   ];
 
   override validate(): void {
-    const { action, name } = parseNamedAction(this.args.name);
-    const options = () => changeQueueSpec.options(this.flags, name === undefined ? [] : [name]);
+    const { action, names } = parseAction(this.args.name);
+    const options = () => changeQueueSpec.options(this.flags, names);
     checkOptions(changeQueueSpec, action, this.flags, options);
   }
 

@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
+import { commandOption } from '../cli/flags/command-option.ts';
 import { flag, option, optional, rabbitctlOnly, takes, text } from '../cli/flags/input.ts';
-import { commandOption } from '../cli/flags/rolling.ts';
 import { reachReport } from '../cluster/connect-report.ts';
 import { addMembers, type Login, logIn, nameFromUrl, tryMembers, type WithEntry } from '../cluster/first-contact.ts';
 import { isLoopback, splitUrl } from '../config/addresses.ts';

@@ -1,19 +1,13 @@
 import { existsSync } from 'node:fs';
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.ts';
-import { flag, oneOf, option, rabbitctlOnly, versionOption } from '../cli/flags/input.ts';
-import {
-  clusterArguments,
-  customCommandFlags,
-  overrideFlags,
-  runFlags,
-  syncCookie,
-  timeoutFlag,
-} from '../cli/flags/operations.ts';
+import { clusterArguments, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import { FileError } from '../errors.ts';
 import type { Result } from '../format/result.ts';
 import { runCreateCluster } from '../operations/create-cluster/entry.ts';
 import { createClusterSpec } from '../operations/create-cluster/spec.ts';
+import { createClusterOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 
 export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
@@ -35,24 +29,8 @@ export default class CreateCluster extends BaseCommand<typeof CreateCluster> {
   static override guide = 'docs/nodes.md';
   static override args = clusterArguments;
   static override flags = {
-    install: rabbitctlOnly(flag('install RabbitMQ on bare Debian machines, and create the user that you log in with')),
-    'install-version': rabbitctlOnly(
-      versionOption('RabbitMQ or package version for --install; default: the choice of apt'),
-    ),
-    erlang: rabbitctlOnly(
-      versionOption('Erlang version for --install, such as 27; default: one that RabbitMQ supports'),
-    ),
-    'sync-cookie': syncCookie,
-    name: rabbitctlOnly(option('name of the new cluster')),
-    definitions: rabbitctlOnly(option('local definitions file to import')),
-    admin: rabbitctlOnly(
-      option('administrator to create; the password is read from a prompt or the first line of stdin'),
-    ),
-    'admin-password-file': rabbitctlOnly(option('local file with the administrator password')),
-    guest: rabbitctlOnly(oneOf('what to do with the user guest', ['keep', 'delete', 'change-password'], 'keep')),
-    'guest-password-file': rabbitctlOnly(option("local file with guest's new password; prompts if omitted")),
+    ...optionFlags(createClusterOptions),
     ...runFlags,
-    ...customCommandFlags,
     ...timeoutFlag(createClusterSpec),
     ...overrideFlags(createClusterSpec),
   };

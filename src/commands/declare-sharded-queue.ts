@@ -2,12 +2,14 @@ import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
 import { oneOf, option, vhost, withDefault } from '../cli/flags/input.ts';
 import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import { ifNotExists } from '../cli/flags/scripts.ts';
 import { checkNewName, count, jsonOption } from '../cli/flags/topology.ts';
 import type { Result } from '../format/result.ts';
 import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.ts';
 import { shardName } from '../queues/shards.ts';
-import { parseNamedAction } from '../runs/options/named-action.ts';
+import { parseAction } from '../run-options/actions.ts';
+import { shardedQueueOptions } from '../run-options/queues.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation, withArguments } from '../runs/runner/dispatch.ts';
 
@@ -35,6 +37,7 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
       undefined,
     ),
     ...ifNotExists(),
+    ...optionFlags(shardedQueueOptions),
     ...runFlags,
     ...timeoutFlag(declareShardedQueueSpec),
     ...overrideFlags(declareShardedQueueSpec),
@@ -50,16 +53,14 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
   ];
 
   override validate(): void {
-    const { action, name = '' } = parseNamedAction(this.args.name);
-    checkOptions(declareShardedQueueSpec, action, this.flags, () =>
-      declareShardedQueueSpec.options(this.flags, [name]),
-    );
-    if (name !== '') checkNewName(shardName(name, this.flags.shards ?? 1));
+    const { action, names } = parseAction(this.args.name);
+    checkOptions(declareShardedQueueSpec, action, this.flags, () => declareShardedQueueSpec.options(this.flags, names));
+    if (names[0]) checkNewName(shardName(names[0], this.flags.shards ?? 1));
   }
 
   async run(): Promise<Result> {
-    const { action, name = '', run } = parseNamedAction(this.args.name);
-    const options = () => declareShardedQueueSpec.options(this.flags, [name]);
+    const { action, names, run } = parseAction(this.args.name);
+    const options = () => declareShardedQueueSpec.options(this.flags, names);
     return operation(declareShardedQueueSpec, withArguments(this.context, { action, run }), options);
   }
 }

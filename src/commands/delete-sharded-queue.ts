@@ -2,10 +2,12 @@ import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
 import { naming, vhost } from '../cli/flags/input.ts';
 import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import { ifExists } from '../cli/flags/scripts.ts';
 import type { Result } from '../format/result.ts';
 import { deleteShardedQueueSpec } from '../operations/sharded-queue/spec.ts';
-import { parseNamedAction } from '../runs/options/named-action.ts';
+import { parseAction } from '../run-options/actions.ts';
+import { shardedQueueOptions } from '../run-options/queues.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation, withArguments } from '../runs/runner/dispatch.ts';
 
@@ -21,6 +23,7 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   static override flags = {
     vhost,
     ...ifExists('queue'),
+    ...optionFlags(shardedQueueOptions),
     ...runFlags,
     ...timeoutFlag(deleteShardedQueueSpec),
     ...overrideFlags(deleteShardedQueueSpec),
@@ -36,13 +39,13 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   ];
 
   override validate(): void {
-    const { action, name = '' } = parseNamedAction(this.args.name);
-    checkOptions(deleteShardedQueueSpec, action, this.flags, () => deleteShardedQueueSpec.options(this.flags, [name]));
+    const { action, names } = parseAction(this.args.name);
+    checkOptions(deleteShardedQueueSpec, action, this.flags, () => deleteShardedQueueSpec.options(this.flags, names));
   }
 
   async run(): Promise<Result> {
-    const { action, name = '', run } = parseNamedAction(this.args.name);
-    const options = () => deleteShardedQueueSpec.options(this.flags, [name]);
+    const { action, names, run } = parseAction(this.args.name);
+    const options = () => deleteShardedQueueSpec.options(this.flags, names);
     return operation(deleteShardedQueueSpec, withArguments(this.context, { action, run }), options);
   }
 }

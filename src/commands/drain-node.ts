@@ -1,8 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
 import { nodeArguments, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { drainNodeSpec } from '../operations/drain-node/spec.ts';
+import { drainNodeOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 import { nodeOperation } from '../runs/runner/dispatch.ts';
 
@@ -18,7 +20,12 @@ export default class DrainNode extends BaseCommand<typeof DrainNode> {
   };
   static override guide = 'docs/restarts.md';
   static override args = nodeArguments;
-  static override flags = { ...runFlags, ...timeoutFlag(drainNodeSpec), ...overrideFlags(drainNodeSpec) };
+  static override flags = {
+    ...optionFlags(drainNodeOptions),
+    ...runFlags,
+    ...timeoutFlag(drainNodeSpec),
+    ...overrideFlags(drainNodeSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;

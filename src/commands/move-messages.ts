@@ -1,23 +1,18 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
-import {
-  flag,
-  naming,
-  option,
-  parsedOption,
-  parsePositiveInteger,
-  vhost,
-  withAction,
-  words,
-} from '../cli/flags/input.ts';
+import { naming, vhost, withAction, words } from '../cli/flags/input.ts';
 import { overrideFlags } from '../cli/flags/operations.ts';
 import { amqpUrl } from '../cli/flags/queues.ts';
 import { rollingFlags } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { moveCommand } from '../operations/move-messages/entry.ts';
 import { parseMoveInput } from '../operations/move-messages/options.ts';
 import { moveMessagesSpec } from '../operations/move-messages/spec.ts';
+import { moveMessagesOptions } from '../run-options/queues.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
+
+const { limit, ...moveFlags } = optionFlags(moveMessagesOptions);
 
 export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   static override readonly section = 'whole_cluster';
@@ -45,10 +40,9 @@ export default class MoveMessages extends BaseCommand<typeof MoveMessages> {
   };
   static override flags = {
     vhost: { ...vhost, selectsRun: true },
-    to: option('the target queue, which must exist'),
-    'to-origin': flag('return each message to the queue in which it died or failed; needs AMQP'),
+    ...moveFlags,
     'amqp-url': amqpUrl,
-    limit: parsedOption('move at most this many messages from the head of the queue', parsePositiveInteger),
+    limit,
     progress: rollingFlags.progress,
     'state-timeout': {
       ...rollingFlags['state-timeout'],

@@ -1,12 +1,16 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
-import { flag, option, parseWholeDuration, vhost } from '../cli/flags/input.ts';
+import { option, vhost } from '../cli/flags/input.ts';
 import { overrideFlags, runFlags } from '../cli/flags/operations.ts';
 import { amqpUrl } from '../cli/flags/queues.ts';
-import { commandOption, integerOption, rollingArguments } from '../cli/flags/rolling.ts';
+import { rollingArguments } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { checkVhostMoveOptions, vhostMoveCommand } from '../operations/move-vhost/entry.ts';
 import { vhostMoveOverrides } from '../operations/move-vhost/spec.ts';
+import { moveVhostOptions } from '../run-options/queues.ts';
+
+const { 'max-outage': maxOutage, ...moveFlags } = optionFlags(moveVhostOptions);
 
 export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
   static override readonly section = 'whole_cluster';
@@ -23,18 +27,8 @@ export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
   static override args = rollingArguments;
   static override flags = {
     vhost,
-    to: { ...option('the target: the name of a cluster in the config file'), helpValue: 'CLUSTER' },
-    'definitions-only': flag(
-      'for a rehearsal: copy the definitions, and leave the messages and clients where they are',
-    ),
-    'hook-switch': commandOption(
-      'program that points the applications at the target, which is still closed; VHOST, FROM and TO are set. With resume, it replaces the stored one',
-    ),
-    'max-outage': integerOption(
-      'abort after this much downtime; returning the messages then adds to the downtime',
-      1,
-      parseWholeDuration,
-    ),
+    ...moveFlags,
+    'max-outage': maxOutage,
     'amqp-url': amqpUrl,
     'to-amqp-url': option('like --amqp-url, for the target'),
     ...runFlags,

@@ -1,15 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { exceptDeadNode, httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import {
-  customCommandFlags,
-  keepConnections,
-  nodeArguments,
-  overrideFlags,
-  runFlags,
-  timeoutFlag,
-} from '../cli/flags/operations.ts';
+import { nodeArguments, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { removeNodeSpec } from '../operations/remove-node/spec.ts';
+import { removeNodeOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 import { nodeOperation } from '../runs/runner/dispatch.ts';
 
@@ -28,9 +23,8 @@ export default class RemoveNode extends BaseCommand<typeof RemoveNode> {
   static override guide = 'docs/nodes.md';
   static override args = nodeArguments;
   static override flags = {
-    'keep-connections': keepConnections,
+    ...optionFlags(removeNodeOptions),
     ...runFlags,
-    ...customCommandFlags,
     ...timeoutFlag(removeNodeSpec),
     ...overrideFlags(removeNodeSpec),
   };

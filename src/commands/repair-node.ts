@@ -1,18 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, rootSshTo } from '../cli/declaration/access.ts';
-import { rabbitctlOnly } from '../cli/flags/input.ts';
-import {
-  keepConnections,
-  nodeArguments,
-  overrideFlags,
-  runFlags,
-  syncCookie,
-  timeoutFlag,
-} from '../cli/flags/operations.ts';
-import { nameListOption } from '../cli/flags/rolling.ts';
+import { nodeArguments, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { repairOperation } from '../operations/repair-node/entry.ts';
 import { repairNodeSpec } from '../operations/repair-node/spec.ts';
+import { repairNodeOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 
 export default class RepairNode extends BaseCommand<typeof RepairNode> {
@@ -30,11 +23,7 @@ export default class RepairNode extends BaseCommand<typeof RepairNode> {
   static override guide = 'docs/troubleshooting.md';
   static override args = nodeArguments;
   static override flags = {
-    gone: rabbitctlOnly(
-      nameListOption('the members that are gone for good, comma-separated: the node becomes a cluster of one'),
-    ),
-    'sync-cookie': syncCookie,
-    'keep-connections': keepConnections,
+    ...optionFlags(repairNodeOptions),
     ...runFlags,
     ...timeoutFlag(repairNodeSpec),
     ...overrideFlags(repairNodeSpec),

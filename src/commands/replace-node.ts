@@ -1,16 +1,10 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { exceptDeadNode, httpTo, openPorts, ownerSshTo } from '../cli/declaration/access.ts';
-import {
-  customCommandFlags,
-  keepConnections,
-  overrideFlags,
-  replaceArguments,
-  runFlags,
-  syncCookie,
-  timeoutFlag,
-} from '../cli/flags/operations.ts';
+import { overrideFlags, replaceArguments, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { replaceNodeSpec } from '../operations/replace-node/spec.ts';
+import { replaceNodeOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 import { nodeOperation } from '../runs/runner/dispatch.ts';
 
@@ -34,10 +28,8 @@ export default class ReplaceNode extends BaseCommand<typeof ReplaceNode> {
   static override guide = 'docs/nodes.md';
   static override args = replaceArguments;
   static override flags = {
-    'sync-cookie': syncCookie,
-    'keep-connections': keepConnections,
+    ...optionFlags(replaceNodeOptions),
     ...runFlags,
-    ...customCommandFlags,
     ...timeoutFlag(replaceNodeSpec),
     ...overrideFlags(replaceNodeSpec),
   };

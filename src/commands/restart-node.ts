@@ -1,8 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import { nodeArguments, overrideFlags, restartNodeFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { nodeArguments, overrideFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { rollingFlags } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { restartNodeSpec } from '../operations/restart-node/spec.ts';
+import { restartNodeOptions } from '../run-options/nodes.ts';
 import { validateNodeInput } from '../runs/options/node-arguments.ts';
 import { nodeOperation } from '../runs/runner/dispatch.ts';
 
@@ -20,7 +23,12 @@ export default class RestartNode extends BaseCommand<typeof RestartNode> {
   static override risky = true;
   static override guide = 'docs/restarts.md';
   static override args = nodeArguments;
-  static override flags = { ...restartNodeFlags, ...timeoutFlag(restartNodeSpec), ...overrideFlags(restartNodeSpec) };
+  static override flags = {
+    ...optionFlags(restartNodeOptions),
+    ...rollingFlags,
+    ...timeoutFlag(restartNodeSpec),
+    ...overrideFlags(restartNodeSpec),
+  };
   static override stopsGracefully = true;
   // Per request: a machine that lost power never answers, and other nodes must then be asked.
   static override timeout = 30;

@@ -1,11 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import { flag, rabbitctlOnly } from '../cli/flags/input.ts';
 import { overrideFlags, restoreArguments, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
-import { rollingFlags } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { runRestore } from '../operations/restore/entry.ts';
 import { restoreSpec } from '../operations/restore/spec.ts';
+import { restoreOptions } from '../run-options/backups.ts';
 import { parseDirectoryArguments } from '../runs/options/directory-arguments.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 
@@ -27,11 +27,7 @@ export default class Restore extends BaseCommand<typeof Restore> {
   static override guide = 'docs/backup.md';
   static override args = restoreArguments;
   static override flags = {
-    definitions: rabbitctlOnly(flag('import the definitions into a running cluster')),
-    configuration: rabbitctlOnly(flag("write each node's configuration files; they apply at its next start")),
-    data: rabbitctlOnly(flag("restore each node's data while all nodes are stopped, and make their cookies equal")),
-    'omit-links': rabbitctlOnly(flag('with --definitions: omit shovels and federation upstreams, as for a test copy')),
-    nodes: rollingFlags.nodes,
+    ...optionFlags(restoreOptions),
     ...runFlags,
     ...timeoutFlag(restoreSpec),
     ...overrideFlags(restoreSpec),

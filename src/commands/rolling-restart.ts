@@ -1,14 +1,13 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import { belongsTo, flag, option, rabbitctlOnly } from '../cli/flags/input.ts';
 import { overrideFlags, timeoutFlag } from '../cli/flags/operations.ts';
-import { commandOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import { rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { rollingRestartSpec } from '../operations/rolling-restart/spec.ts';
+import { rollingRestartOptions } from '../run-options/nodes.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation } from '../runs/runner/dispatch.ts';
-
-const { nodes, ...otherFlags } = rollingFlags;
 
 export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override readonly section = 'whole_cluster';
@@ -27,18 +26,8 @@ export default class RollingRestart extends BaseCommand<typeof RollingRestart> {
   static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
   static override flags = {
-    nodes,
-    'if-needed': rabbitctlOnly(flag('skip nodes on which nothing has changed since the broker started')),
-    put: rabbitctlOnly(option('local file to roll out: rabbitmq.conf, advanced.config, or NAME.conf for conf.d')),
-    'hook-stopped': rabbitctlOnly(
-      commandOption(
-        "program to run as root on each node's machine while its broker is down; the packages of RabbitMQ and Erlang are on hold meanwhile",
-      ),
-    ),
-    reboot: rabbitctlOnly(flag("reboot each node's machine while its broker is down")),
-    trial: rabbitctlOnly(flag('first boot each node in isolation with its settings on disk; --put always does this')),
-    'skip-trial': belongsTo(['put'], rabbitctlOnly(flag('with --put: skip the trial boot'))),
-    ...otherFlags,
+    ...optionFlags(rollingRestartOptions),
+    ...rollingFlags,
     ...timeoutFlag(rollingRestartSpec),
     ...overrideFlags(rollingRestartSpec),
   };

@@ -1,20 +1,18 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, rootSshTo } from '../cli/declaration/access.ts';
-import { grouped } from '../cli/flags/groups.ts';
-import { flag, oneOf, option, parsedOption, rabbitctlOnly, versionOption, withDefault } from '../cli/flags/input.ts';
 import { overrideFlags } from '../cli/flags/operations.ts';
-import { conversionFlags } from '../cli/flags/queues.ts';
-import { commandOption, integerOption, rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import { rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import { UsageError } from '../errors.ts';
 import type { Result } from '../format/result.ts';
 import { chooseTarget } from '../operations/rolling-upgrade/choose-target.ts';
-import { packageChoices, upgradeKindOf } from '../operations/rolling-upgrade/options.ts';
+import { upgradeKindOf } from '../operations/rolling-upgrade/options.ts';
 import { allAtOnceSpec } from '../operations/upgrade-all-at-once/spec.ts';
 import { upgradeViaSpec } from '../operations/upgrade-via/spec.ts';
 import { currentUpgradeKind, upgradeSpecs } from '../operations/upgrade-via/upgrade-specs.ts';
+import { upgradeOptions } from '../run-options/upgrade.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation } from '../runs/runner/dispatch.ts';
-import { plainVersion } from '../text/quantities.ts';
 
 export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override readonly section = 'whole_cluster';
@@ -33,50 +31,8 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
   static override guide = 'docs/upgrade.md';
   static override args = rollingArguments;
   static override flags = {
-    to: rabbitctlOnly(versionOption("RabbitMQ version, or the package's exact version; omit it to list the versions")),
-    via: rabbitctlOnly(
-      parsedOption('versions on the upgrade path before --to, comma-separated; auto chooses them', parseVia),
-    ),
-    'migrate-queues': rabbitctlOnly(
-      flag('before the hop to 4.x, convert mirrored queues to quorum queues, with a downtime for each virtual host'),
-    ),
-    khepri: rabbitctlOnly(flag('also enable the feature flag khepri_db, which 4.3 requires; this cannot be undone')),
+    ...optionFlags(upgradeOptions),
     ...rollingFlags,
-    ...grouped('CHECKING FIRST', {
-      trial: rabbitctlOnly(flag('with plan: also boot the target version in isolation on each node, as a run does')),
-      details: rabbitctlOnly(
-        flag('with plan and --via or --migrate-queues: show every step, queue, policy and warning'),
-      ),
-      measure: rabbitctlOnly(
-        flag('with plan and --migrate-queues: predict the downtime from test messages on this cluster'),
-      ),
-    }),
-    ...grouped('MIRRORED QUEUES', { 'sync-mirrors': rollingFlags['sync-mirrors'], ...conversionFlags }),
-    ...grouped('MORE OPTIONS', {
-      nodes: rollingFlags.nodes,
-      'keep-connections': rollingFlags['keep-connections'],
-      erlang: rabbitctlOnly(versionOption('Erlang version, such as 27 or 27.3.4; without --to, upgrade only Erlang')),
-      put: rabbitctlOnly(
-        option('local file of settings to install on each node while it is stopped, as in rolling-restart'),
-      ),
-      'skip-trial': rabbitctlOnly(flag('run without the trial boot of the target version')),
-      'feature-flags': rabbitctlOnly(
-        oneOf('what to do with disabled feature flags afterwards', ['ask', 'enable', 'leave'], 'ask'),
-      ),
-    }),
-    ...grouped('FULL STOP', {
-      'all-at-once': rabbitctlOnly(flag('stop all nodes, upgrade them and start them: one outage, no mixed versions')),
-      'drain-queues': rabbitctlOnly(
-        flag('with --all-at-once: first block publishers and wait until the queues are empty'),
-      ),
-    }),
-    ...grouped('PACKAGES', {
-      packages: rabbitctlOnly(oneOf('package manager', packageChoices, 'auto')),
-      'install-command': rabbitctlOnly(commandOption('with --packages command: installs {version} on {host}')),
-      'stage-command': rabbitctlOnly(commandOption('command to download the packages in advance')),
-      hold: rabbitctlOnly(flag('leave the package on hold afterwards')),
-      'parallel-stage': rabbitctlOnly(withDefault(integerOption('how many hosts download at a time', 1), 5)),
-    }),
     ...overrideFlags(allAtOnceSpec),
     ...overrideFlags(upgradeViaSpec),
   };
@@ -129,11 +85,4 @@ export default class RollingUpgrade extends BaseCommand<typeof RollingUpgrade> {
       findSpec: async (console) => upgradeSpecs[await currentUpgradeKind(console)],
     });
   }
-}
-
-function parseVia(word: string, name: string): 'auto' | readonly string[] {
-  if (word === 'auto') return word;
-  const versions = word.split(',').map((version) => plainVersion(version.trim()));
-  if (versions.every((version) => /^(\d+:)?\d+\.\d+\.\d/.test(version))) return versions;
-  throw new UsageError(`--${name} takes auto, or full versions such as 3.13.7,4.2.5, not "${word}"`);
 }

@@ -1,9 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
 import { rollingArguments } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { startClusterSpec } from '../operations/start-cluster/spec.ts';
+import { startClusterOptions } from '../run-options/nodes.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation } from '../runs/runner/dispatch.ts';
 
@@ -20,8 +22,8 @@ export default class StartCluster extends BaseCommand<typeof StartCluster> {
   static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
   static override flags = {
+    ...optionFlags(startClusterOptions),
     ...runFlags,
-    ...customCommandFlags,
     ...timeoutFlag(startClusterSpec),
     ...overrideFlags(startClusterSpec),
   };

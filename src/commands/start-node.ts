@@ -1,8 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { ownerSshTo, runDetection } from '../cli/declaration/access.ts';
 import { rabbitctlOnly, seconds, text } from '../cli/flags/input.ts';
-import { customCommandFlags } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
+import { commands } from '../run-options/shared.ts';
+
+const customCommandFlags = optionFlags({ commands });
 
 export default class StartNode extends BaseCommand<typeof StartNode> {
   static override readonly section = 'whole_cluster';

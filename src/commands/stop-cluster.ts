@@ -1,9 +1,11 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
-import { customCommandFlags, overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
-import { rollingArguments, rollingFlags } from '../cli/flags/rolling.ts';
+import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { rollingArguments } from '../cli/flags/rolling.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import type { Result } from '../format/result.ts';
 import { stopClusterSpec } from '../operations/stop-cluster/spec.ts';
+import { stopClusterOptions } from '../run-options/nodes.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation } from '../runs/runner/dispatch.ts';
 
@@ -21,9 +23,8 @@ export default class StopCluster extends BaseCommand<typeof StopCluster> {
   static override guide = 'docs/restarts.md';
   static override args = rollingArguments;
   static override flags = {
+    ...optionFlags(stopClusterOptions),
     ...runFlags,
-    ...customCommandFlags,
-    'backup-dir': rollingFlags['backup-dir'],
     ...timeoutFlag(stopClusterSpec),
     ...overrideFlags(stopClusterSpec),
   };

@@ -1,9 +1,13 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { ownerSshTo, runDetection } from '../cli/declaration/access.ts';
 import { flag, rabbitctlOnly, seconds, text } from '../cli/flags/input.ts';
-import { customCommandFlags, keepConnections, overrideFlags } from '../cli/flags/operations.ts';
+import { overrideFlags } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import { allowing, stopOverrides } from '../cluster/stored-runs/run-options.ts';
 import type { Result } from '../format/result.ts';
+import { commands, keepConnections } from '../run-options/shared.ts';
+
+const customCommandFlags = optionFlags({ commands });
 
 export default class StopNode extends BaseCommand<typeof StopNode> {
   static override readonly section = 'whole_cluster';
@@ -24,7 +28,7 @@ export default class StopNode extends BaseCommand<typeof StopNode> {
     wait: rabbitctlOnly(seconds('seconds to wait for the node to stop', 600)),
     'allow-unavailable-queues': rabbitctlOnly(flag('continue even if queues become unavailable without this node')),
     ...overrideFlags({ overrides: { ...stopOverrides, ...allowing('deprecated-features', 'boot-definitions') } }),
-    'keep-connections': keepConnections,
+    ...optionFlags({ keepConnections }),
     'stop-command': customCommandFlags['stop-command'],
     'commands-on': customCommandFlags['commands-on'],
   };

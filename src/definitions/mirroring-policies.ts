@@ -10,7 +10,6 @@ import { deletePolicy, listPolicies, type Policy, type PolicyKind, putPolicy } f
 import { listQueues, type Queue } from '../api/queues.ts';
 import { getCurrentUser } from '../api/users.ts';
 import { collectItems } from '../async/items.ts';
-import { type ConversionChoices, queueTypeFor } from '../cluster/stored-runs/run-options.ts';
 import { canSeeAllObjects } from '../cluster/visibility.ts';
 import { visible } from '../format/visible.ts';
 import { keysFor, patternMatches } from '../queues/policies.ts';
@@ -18,6 +17,7 @@ import { isKeptClassic, lackingFeature, reasonOfLease, reasonToStay } from '../q
 import { candidatesFor, type FullPolicy, freeName, noLimit, withDefaults } from '../queues/quorum/policies.ts';
 import { policyDefinitionOf, type VhostPolicies } from '../queues/rules/policy.ts';
 import { hasFederationKey } from '../queues/rules/routes.ts';
+import { type ConversionChoices, queueTypeFor } from '../run-options/conversion.ts';
 import { commandToType } from '../text/advice.ts';
 import { joinFirst } from '../text/first-few.ts';
 import { hasFeature, lastWithMirrors } from '../versions/capabilities.ts';

@@ -1,21 +1,18 @@
 import type { RunKind } from '../../src/cluster/stored-runs/run-kind.ts';
-import type { AddNodeOptions } from '../../src/operations/add-node/options.ts';
+import type { RunOptions } from '../../src/cluster/stored-runs/run-options.ts';
 import { addNodeSpec } from '../../src/operations/add-node/spec.ts';
 import { backupSpec } from '../../src/operations/backup/spec.ts';
 import { changeQueueSpec } from '../../src/operations/change-queue/spec.ts';
-import type { CreationOptions } from '../../src/operations/create-cluster/options.ts';
 import { createClusterSpec } from '../../src/operations/create-cluster/spec.ts';
 import { drainNodeSpec } from '../../src/operations/drain-node/spec.ts';
 import { migrateQueuesSpec } from '../../src/operations/migrate-queues/spec.ts';
 import { moveMessagesSpec } from '../../src/operations/move-messages/spec.ts';
 import { moveVhostSpec } from '../../src/operations/move-vhost/spec.ts';
 import { removeNodeSpec } from '../../src/operations/remove-node/spec.ts';
-import type { RepairRunOptions } from '../../src/operations/repair-node/options.ts';
 import { repairNodeSpec } from '../../src/operations/repair-node/spec.ts';
 import { replaceNodeSpec } from '../../src/operations/replace-node/spec.ts';
 import { restartNodeSpec } from '../../src/operations/restart-node/spec.ts';
 import { restoreSpec } from '../../src/operations/restore/spec.ts';
-import type { RestartOptions } from '../../src/operations/rolling-restart/options.ts';
 import { rollingRestartSpec } from '../../src/operations/rolling-restart/spec.ts';
 import { declareShardedQueueSpec, deleteShardedQueueSpec } from '../../src/operations/sharded-queue/spec.ts';
 import { startClusterSpec } from '../../src/operations/start-cluster/spec.ts';
@@ -47,4 +44,4 @@ export const specs: Readonly<Record<RunKind, OperationSpec>> = {
 };
 
 /** The options of any simulated operation. */
-export type AnyOptions = AddNodeOptions & CreationOptions & RestartOptions & RepairRunOptions;
+export type AnyOptions = RunOptions & RunOptions & RunOptions & RunOptions;

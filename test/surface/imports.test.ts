@@ -6,7 +6,7 @@ import { importsOfSources, loadedWith } from './source-imports.ts';
 const sources = importsOfSources();
 
 /** What rabbitctl knows about a cluster and its contents. */
-const model = ['definitions/', 'queues/', 'status/', 'cluster/', 'versions/'];
+const model = ['definitions/', 'queues/', 'status/', 'cluster/', 'versions/', 'run-options/'];
 
 /** Code that runs programs on a machine may also quote their words. */
 const ssh = ['ssh/', 'text/quote.ts'];
@@ -18,7 +18,7 @@ const text = ['result', 'visible', 'colours', 'prose', 'shorten-apart', 'grouped
   (name) => `format/${name}.ts`,
 );
 
-const belowCluster = ['versions/', 'api/', 'format/', 'errors.ts', 'async/items.ts'];
+const belowCluster = ['versions/', 'run-options/', 'api/', 'format/', 'errors.ts', 'async/items.ts'];
 
 const belowRuns = [
   'amqp/',
@@ -137,7 +137,8 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   operations: ['runs/', ...belowRuns],
   runs: belowRuns,
   api: ['errors.ts', 'async/items.ts', 'text/nearest.ts', 'async/clock.ts'],
-  output: ['format/', 'api/json.ts', 'errors.ts'],
+  'run-options': ['machines/packages/', 'ssh/redact.ts', 'errors.ts'],
+  output: ['run-options/', 'format/', 'api/json.ts', 'errors.ts'],
   machines: [...ssh, 'format/result.ts', 'errors.ts'],
   ssh: [
     'text/quote.ts',

@@ -1,4 +1,3 @@
-import { flagsOf } from '../../cluster/stored-runs/command-line.ts';
 import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { rabbitVersion } from '../../machines/packages/package-manager.ts';
@@ -50,9 +49,10 @@ export function insteadOnContainers(container: Container, options: RunOptions): 
 
 /** Returns an option that works on a node's files or packages while its broker is down. */
 export function optionNeedingMachine(options: RunOptions): string | undefined {
-  const names = ['erlang', 'put', 'coldBackup', 'hookStopped', 'reboot', 'ifNeeded'];
-  const [name] = Object.entries(options).find(([key, value]) => value && names.includes(key)) ?? [];
-  return name && `--${Object.keys(flagsOf({ [name]: true }))}`;
+  const { erlang, put, coldBackup, hookStopped, reboot, ifNeeded } = options;
+  const given = { 'cold-backup': coldBackup, erlang, 'hook-stopped': hookStopped, reboot, 'if-needed': ifNeeded, put };
+  const [name] = Object.entries(given).find(([, value]) => value) ?? [];
+  return name && `--${name}`;
 }
 
 /** A drain stops the node's replicas, and `await_online_quorum_plus_one` in the hook then waits for them. */

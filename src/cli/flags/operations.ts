@@ -9,11 +9,6 @@ export const nodeArguments = {
   node: withAction(words('the node; or plan NODE; or status, resume, abort, history [RUN]')),
 } as const;
 
-const { nodes: _, canary: __, ...singleNodeFlags } = rollingFlags;
-
-/** Options of `restart-node`: those of a rolling restart, except the multi-node ones. */
-export const restartNodeFlags = singleNodeFlags;
-
 /** Options of every operation. */
 export const runFlags = {
   progress: rollingFlags.progress,
@@ -22,18 +17,6 @@ export const runFlags = {
   'take-over': rollingFlags['take-over'],
   'detailed-exit-codes': rollingFlags['detailed-exit-codes'],
 } as const;
-
-/** Custom commands to stop and start a broker when the method cannot be detected, such as for a container's main process. */
-export const customCommandFlags = {
-  'stop-command': rollingFlags['stop-command'],
-  'start-command': rollingFlags['start-command'],
-  'version-command': rollingFlags['version-command'],
-  'commands-on': rollingFlags['commands-on'],
-} as const;
-
-export const keepConnections = rollingFlags['keep-connections'];
-
-export const syncCookie = rabbitctlOnly(flag("copy the cluster's Erlang cookie to the joining node and restart it"));
 
 /** `create-cluster NODE NODE`, `create-cluster status`. */
 export const clusterArguments = {

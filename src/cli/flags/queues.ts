@@ -1,6 +1,8 @@
 import { DataError, UsageError } from '../../errors.ts';
-import { droppableFeatures, highDeliveryLimit } from '../../queues/quorum/settings.ts';
-import { flag, oneOf, option, parsedOption, rabbitctlOnly, repeatedOption } from './input.ts';
+import { droppableFeatures } from '../../queues/quorum/settings.ts';
+import { conversionOptions, parsePattern } from '../../run-options/conversion.ts';
+import { flag, option, parsedOption, rabbitctlOnly } from './input.ts';
+import { optionFlags } from './run-flags.ts';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];
@@ -48,39 +50,6 @@ export const someOf = <T extends string>(description: string, choices: readonly 
     ),
   );
 
-/** The options of a conversion to quorum queues, alone or within an upgrade. */
-export const conversionFlags = {
-  'keep-classic': rabbitctlOnly(
-    parsedOption('do not convert the queues whose names match this regular expression', parsePattern),
-  ),
-  'default-queue-type': {
-    ...repeatedOption(
-      'default type of the queues that are declared afterwards: classic, quorum, or VHOST=TYPE; quorum also converts queues with x-expires that have consumers; the default is classic if quorum_queue.property_equivalence.relaxed_checks_on_redeclaration is on',
-      (word, name) => {
-        if (/^(.+=)?(classic|quorum)$/s.test(word)) return word;
-        throw new UsageError(`--${name} takes classic or quorum, alone or as in shop=quorum, not "${word}"`);
-      },
-    ),
-    choices: ['classic', 'quorum'],
-  },
-  'dead-letter-strategy': rabbitctlOnly(
-    oneOf(
-      'whether converted queues keep a dead letter until its target confirms it',
-      ['at-most-once', 'at-least-once'],
-      undefined,
-    ),
-  ),
-  'delivery-limit': rabbitctlOnly(
-    parsedOption(
-      `delivery-limit for converted queues without a limit of their own; from 3.13 on, rabbitctl sets ${highDeliveryLimit} unless you give "default", which keeps the default of RabbitMQ, in an upgrade to 4.x also for existing quorum queues`,
-      (word, name) => {
-        if (/^(default|[1-9]\d{0,14})$/.test(word)) return word;
-        throw new UsageError(`--${name} takes a positive number or "default", not "${word}"`);
-      },
-    ),
-  ),
-};
-
 /** The options with which `migrate-queues plan` and `run` select queues. */
 export const selectionFlags = {
   vhost: rabbitctlOnly(option('only the queues of this virtual host', 'p')),
@@ -89,7 +58,7 @@ export const selectionFlags = {
   into: rabbitctlOnly(option('move the queues to this new virtual host, instead of converting them in place')),
   'skip-federation': rabbitctlOnly(flag('with --into: move messages only with finish, which keeps their routing keys')),
   drop: someOf('features to give up where quorum queues lack them', droppableFeatures),
-  ...conversionFlags,
+  ...optionFlags(conversionOptions),
 };
 
 /** Throws UsageError if --into has no single virtual host to move from. */
@@ -110,15 +79,6 @@ export function checkSelection({
     throw new UsageError('--into needs the name of a new virtual host', {
       hint: 'To convert the queues in place, omit --into.',
     });
-}
-
-function parsePattern(word: string, name: string): string {
-  try {
-    new RegExp(word);
-    return word;
-  } catch (cause) {
-    throw new UsageError(`--${name} takes a regular expression such as "^orders", not "${word}"`, { cause });
-  }
 }
 
 interface SuperStreamInput {

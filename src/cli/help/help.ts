@@ -1,6 +1,7 @@
 import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
 import { defaultConfigFile } from '../../config/config-file.ts';
 import type { Environment } from '../../config/flags-and-env.ts';
+import { optionGroups } from '../../run-options/flag-kinds.ts';
 import type { CommandClass } from '../declaration/command.ts';
 import { displayedFlagName, ownFlags, usageLine } from '../declaration/command-syntax.ts';
 import {
@@ -20,7 +21,6 @@ import {
   upgradeCommands,
 } from '../declaration/topics.ts';
 import { globalFlags } from '../flags/global.ts';
-import { optionGroups } from '../flags/groups.ts';
 import type { Flag } from '../flags/input.ts';
 import { valueName } from '../flags/value-names.ts';
 import type { CommandSummary, CommandTable } from '../parsing/command-table.ts';

@@ -1,7 +1,7 @@
 import { toolOption } from '../../cluster/tool-words.ts';
 import type { Settings } from '../../config/settings.ts';
+import { actionNamed, isNewRun } from '../../run-options/actions.ts';
 import type { CommandClass } from '../declaration/command.ts';
-import { operationActions } from '../flags/rolling.ts';
 import type { ParsedInput } from './parse.ts';
 
 /** Puts the cluster's default virtual host where the command would take `/`. Where no -p means all, it stays so. */
@@ -14,7 +14,7 @@ export function withDefaultVhost(command: CommandClass, input: ParsedInput, { vh
   if (flag.belongsTo?.every((name) => flags[name] === undefined)) return input;
   // For an open run, -p selects among the runs.
   const first = Object.entries(command.args).flatMap(([name, arg]) => (arg.takesAction ? [args[name]].flat() : []))[0];
-  if (operationActions.some((action) => action === first && action !== 'run' && action !== 'plan')) return input;
+  if (!isNewRun(actionNamed(first) ?? 'run')) return input;
   return {
     ...input,
     flags: { ...flags, vhost: vhost.value },

@@ -1,7 +1,7 @@
 import { UsageError } from '../../errors.ts';
+import { actionNamed } from '../../run-options/actions.ts';
 import type { CommandClass } from '../declaration/command.ts';
 import { allFlags, ownFlags, takesRetry } from '../declaration/command-syntax.ts';
-import { operationActions } from '../flags/rolling.ts';
 import { invokedTool } from '../process/program.ts';
 import type { BridgedLine } from './bridge.ts';
 
@@ -65,7 +65,7 @@ const endsRun = (action: string | undefined): boolean => action === 'resume' || 
 const takesAction = ({ args }: CommandClass): boolean => Object.values(args).some((arg) => arg.takesAction);
 
 const actionOf = (command: CommandClass, [first]: readonly string[]): string | undefined =>
-  operationActions.find((action) => action === first && takesAction(command));
+  takesAction(command) ? actionNamed(first) : undefined;
 
 /** A switch that is turned off keeps its `no-`, and so counts as not given. */
 const nameOf = (option: string): string => option.replace(/^--|=.*/gs, '');

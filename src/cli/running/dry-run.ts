@@ -1,7 +1,7 @@
+import { splitAction } from '../../run-options/actions.ts';
 import { redactArguments } from '../../ssh/redact.ts';
 import type { Invocation } from '../connecting/invocation.ts';
 import { allFlags } from '../declaration/command-syntax.ts';
-import { operationActions } from '../flags/rolling.ts';
 import { forOclif } from '../parsing/bridge.ts';
 import { asArguments, asTyped, lineToRetype } from '../parsing/corrected-line.ts';
 import { hasEffect } from '../parsing/idle-options.ts';
@@ -41,10 +41,10 @@ function previewOf({ command, name, input }: Invocation, argv: readonly string[]
     const lacksVhost = shared.includes('vhost') && !kept.map(nameOf).includes('vhost');
     return { name: other, options: lacksVhost ? [...kept, `--vhost=${input.flags.vhost}`] : kept, args };
   }
-  const action = operationActions.find((known) => known === args[0]);
-  const preview = previews[action ?? 'run'];
+  const { action, rest } = splitAction(args);
+  const preview = previews[action];
   const kept = options.filter((option) => hasEffect(command, [preview], nameOf(option)));
-  return { name: `${name} ${preview}`, options: kept, args: args.slice(action === undefined ? 0 : 1) };
+  return { name: `${name} ${preview}`, options: kept, args: rest };
 }
 
 /** An open run would block a plan with its lock. */

@@ -1,6 +1,8 @@
-import { redactArguments } from '../../ssh/redact.ts';
+import type { RunOption } from '../../run-options/declare.ts';
+import { defaultOptions } from '../../run-options/shared.ts';
+import { upgradeOptions } from '../../run-options/upgrade.ts';
 import { type AdviceOptions, commandToType } from '../../text/advice.ts';
-import { type ConversionChoices, defaultOptions, type RunOptions } from './run-options.ts';
+import type { RunOptions } from './run-options.ts';
 
 /** Returns the command line of an upgrade with these options, and with `changes` to its flags. `false` removes a flag. */
 export function upgradeCommand(options: RunOptions, changes: AdviceOptions, words: readonly string[] = []): string {
@@ -20,41 +22,24 @@ export const inSeveralHops = ({ commands, featureFlags }: RunOptions): AdviceOpt
   ...(featureFlags === 'leave' && { 'feature-flags': false }),
 });
 
-/** An option is spelt like its field, `parallelStage` as `--parallel-stage`, unless this function says otherwise. */
+/** The flags of the options that differ from their defaults. */
 function flagsOfRun(options: RunOptions): AdviceOptions {
-  // Advice never carries the consent of --yes.
-  const { kind, target, trial, partOf, yes, byEngine, timeouts, overrides, conversion, ...others } = options;
-  const { hookBefore, hookAfter, measure, details, commands: { where, ...commands } = {}, ...fields } = others;
-  const defaults: Readonly<Record<string, unknown>> = {
+  const { kind, byEngine, timeouts, overrides } = options;
+  const stored: Readonly<Record<string, unknown>> = { ...options };
+  const defaults: typeof stored = {
     ...defaultOptions,
     ...(byEngine && { packages: 'command' }),
     // A way, not the operator, chooses this for its hops.
     ...(kind === 'upgrade' && options.via !== undefined && { featureFlags: options.featureFlags }),
   };
-  const program = (argv: readonly string[] | undefined) => argv && JSON.stringify(redactArguments(argv));
-  return flagsOf({
-    ...Object.fromEntries(Object.entries(fields).filter(([field, value]) => value !== defaults[field])),
-    ...conversion,
-    allAtOnce: kind === 'upgrade-all-at-once',
-    stateTimeout: Object.entries(timeouts).map((pair) => pair.join('=')),
-    hookBefore: program(hookBefore?.argv),
-    hookAfter: program(hookAfter?.argv),
-    hookOn: (hookBefore ?? hookAfter)?.where === 'node' && 'node',
-    ...Object.fromEntries(
-      Object.entries(commands).map(([name, argv]) => [`${name}Command`, program(argv as string[])]),
-    ),
-    commandsOn: where === 'local' && where,
+  const own = Object.entries<RunOption>(upgradeOptions)
+    .filter(([field]) => stored[field] !== undefined && stored[field] !== defaults[field])
+    .flatMap(([field, option]) => Object.entries(option.advise?.(stored[field]) ?? {}));
+  const limits = Object.entries(timeouts).map((pair) => pair.join('='));
+  return {
+    ...Object.fromEntries(own),
+    'all-at-once': kind === 'upgrade-all-at-once',
+    'state-timeout': limits.join() || undefined,
     ...Object.fromEntries(overrides.map((name) => [`allow-${name}`, true])),
-  });
-}
-
-/** Spells each field as the flag of that name. A list becomes one comma-separated value, except the queue types. */
-export function flagsOf(all: object): AdviceOptions {
-  const { vhostQueueTypes, ...fields }: ConversionChoices = all;
-  const flags = Object.entries<unknown>(fields).map(([field, value]) => [
-    field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
-    typeof value === 'boolean' ? value : String(value ?? '') || undefined,
-  ]);
-  const types = vhostQueueTypes && { 'default-queue-type': [fields.defaultQueueType ?? [], vhostQueueTypes].flat() };
-  return { ...Object.fromEntries(flags), ...types };
+  };
 }

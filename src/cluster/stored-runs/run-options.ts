@@ -1,5 +1,5 @@
-import type { CommandTemplates } from '../../machines/packages/command.ts';
-import type { PackageSystemName } from '../../machines/packages/package-systems.ts';
+import type { defaultOptions } from '../../run-options/shared.ts';
+import type { DeclaredOptions } from '../../run-options/tables.ts';
 import { isUpgrade, type RunKind } from './run-kind.ts';
 import type { StateName } from './state-name.ts';
 
@@ -71,130 +71,24 @@ export const stopOverrides: DeclaredOverrides = {
   ...allowing('dead-letter-loss', 'federation-loss'),
 };
 
-/** A user-supplied program that runs before or after each node's turn. */
-export interface Hook {
-  readonly argv: readonly string[];
-  readonly where: 'local' | 'node';
-}
-
 /** The run with `--via` that started this run, and the number of its step, from 1. */
 export interface PartOf {
   readonly run: string;
   readonly step: number;
 }
 
-/** How a conversion to quorum queues differs from the default. */
-export interface ConversionChoices {
-  readonly defaultQueueType?: 'classic' | 'quorum' | undefined;
-  /** A number, or `default` for that of the broker. */
-  readonly deliveryLimit?: string | undefined;
-  /** `VHOST=TYPE`. These outrank `defaultQueueType`. */
-  readonly vhostQueueTypes?: readonly string[] | undefined;
-  readonly deadLetterStrategy?: string | undefined;
-}
-
-/** Sorts the words of `--default-queue-type`, each of which is `TYPE` or `VHOST=TYPE`. */
-export function splitQueueTypes(given: string | readonly string[] = []): ConversionChoices {
-  const words = [given].flat();
-  const named = words.filter((word) => word.includes('='));
-  return {
-    defaultQueueType: words.findLast((word) => word === 'classic' || word === 'quorum'),
-    ...(named.length > 0 && { vhostQueueTypes: named }),
-  };
-}
-
-export const vhostOfQueueType = (word: string): string => word.slice(0, word.lastIndexOf('='));
-
-/** Returns the default queue type that the operator has chosen for a virtual host, if any. */
-export function queueTypeFor({ defaultQueueType, vhostQueueTypes = [] }: ConversionChoices, vhost: string) {
-  const own = vhostQueueTypes.findLast((word) => vhostOfQueueType(word) === vhost);
-  return splitQueueTypes(own?.slice(vhost.length + 1)).defaultQueueType ?? defaultQueueType;
-}
-
-/**
- * The options that shared checks and steps read. An operation extends them in its own `options.ts`, with optional fields,
- * because a stored plan may be older. The cluster stores all options but the programs, so no other may hold a secret.
- */
-export interface RunOptions {
+/** The options that a plan stores: those that `src/run-options/` declares, and what every run has. */
+export interface RunOptions extends Omit<DeclaredOptions, Defaulted>, Required<Pick<DeclaredOptions, Defaulted>> {
   readonly kind: RunKind;
-  /** `4.0.9` or `4.0.9-1`; none for a restart, or if only Erlang is upgraded. */
-  readonly target?: string;
-  /** The Erlang for an upgrade or a new cluster: `27`, `27.3.4` or a package version. */
-  readonly erlang?: string;
-  /** The versions on the way to `target`. `auto`: the newest package of each series that the way needs. */
-  readonly via?: 'auto' | readonly string[];
-  /** Convert the mirrored queues before the hop to 4.x. */
-  readonly migrateQueues?: boolean;
-  /** Only in a plan that is not run: it shows everything, or measures the speed of conversions. */
-  readonly details?: true;
-  readonly measure?: true;
-  readonly conversion?: ConversionChoices;
-  /** A regular expression for the names of the queues that it leaves classic. */
-  readonly keepClassic?: string;
   readonly partOf?: PartOf;
-  /** Node names. Default: all members. */
-  readonly nodes?: readonly string[];
-  /** Ask for confirmation after this many nodes. */
-  readonly canary?: number;
-  /** Seconds. */
-  readonly soak: number;
-  readonly hookBefore?: Hook;
-  readonly hookAfter?: Hook;
-  /** Points the applications at the target of `move-vhost`. */
-  readonly hookSwitch?: Hook;
-  /** How many hosts download at a time. */
-  readonly parallelStage: number;
-  /** Boot the target version in isolation before the first turn. Plans stored without this field have no trial. */
-  readonly trial?: boolean;
-  /** With --all-at-once: block publishers and wait for empty queues before the outage. */
-  readonly drainQueues?: boolean;
   /** Seconds by state, where they differ from the defaults. */
   readonly timeouts: Readonly<Partial<Record<StateName, number>>>;
-  readonly packages: 'auto' | PackageSystemName | 'command';
-  readonly commands?: CommandTemplates;
-  /** The commands are those of the containers' engine and of Compose: `packages` is `command`, without `commands`. */
-  readonly byEngine?: true;
-  /** Leave the package on hold after the run. */
-  readonly hold: boolean;
-  /** Local directory for the definitions exported before the run and, with `coldBackup`, each node's data directory. */
-  readonly backupDir?: string;
-  readonly coldBackup: boolean;
-  /** Include the Erlang cookie and private keys in a backup. */
-  readonly withSecrets?: boolean;
   readonly overrides: readonly Override[];
-  readonly featureFlags: 'ask' | 'enable' | 'leave';
   /** The run began with --yes, which also answers its question about the stable feature flags. */
   readonly yes?: true;
-  /** Synchronise mirrors (before 4.0) that are not already synchronising. Their queues are blocked meanwhile. */
-  readonly syncMirrors?: boolean;
-  /** The absolute path of a local file of settings. Its content is never stored with a run. */
-  readonly put?: string;
-  /** Leave the connections of the consumers open that the stop of a node has cancelled. */
-  readonly keepConnections?: boolean;
-  /** Give a node that joins the Erlang cookie of the cluster. */
-  readonly syncCookie?: boolean;
-  /** Install RabbitMQ on the nodes that are not members. */
-  readonly install?: boolean;
-  /** The version for the first node of a new cluster. Default: the one that apt prefers. */
-  readonly installVersion?: string;
-  /** Join as a RAM node. */
-  readonly ram?: boolean;
-  /** Also enable khepri_db, which is irreversible. */
-  readonly khepri: boolean;
 }
 
-/** The options of a command line that gives none. */
-export const defaultOptions = {
-  soak: 0,
-  parallelStage: 5,
-  timeouts: {},
-  packages: 'auto',
-  hold: false,
-  coldBackup: false,
-  overrides: [],
-  featureFlags: 'ask',
-  khepri: false,
-} as const satisfies Omit<RunOptions, 'kind'>;
+type Defaulted = keyof typeof defaultOptions & keyof DeclaredOptions;
 
 /** Returns the node that `replace-node` replaces. It may be down or drained before its turn. */
 export const replacedNode = ({ kind, nodes = [] }: RunOptions): string | undefined =>

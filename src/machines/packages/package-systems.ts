@@ -2,13 +2,11 @@ import { CheckFailed } from '../../errors.ts';
 import type { Host } from '../../ssh/host.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
+import { packageSystemNames } from './package-system-names.ts';
 
-/** The package managers by their name in `--packages`, in the order of detection. */
-export const packageSystems = { apt, dnf } as const;
+export type PackageSystemName = (typeof packageSystemNames)[number];
 
-export type PackageSystemName = keyof typeof packageSystems;
-
-export const packageSystemNames = Object.keys(packageSystems) as readonly PackageSystemName[];
+export const packageSystems = { apt, dnf } as const satisfies Record<PackageSystemName, unknown>;
 
 /** `apt or dnf`, for messages. */
 export const anyPackageSystem = packageSystemNames.join(' or ');

@@ -27,7 +27,7 @@ import { type NodePlan, withoutPackages } from '../../runs/records/plan.ts';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.ts';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
 import { verify } from '../../runs/steps/verify.ts';
-import type { AddNodeOptions, AddNodePlan } from './options.ts';
+import type { AddNodePlan } from './options.ts';
 import { replicasQuestion } from './texts.ts';
 
 /** Adds unclustered nodes to the cluster, one at a time. */
@@ -35,7 +35,7 @@ export const addNode: Procedure<AddNodePlan> = {
   plan: async (cluster, { members, outsiders }, requested) => {
     if (cluster.awaitsInstall) return planNewCluster(cluster, { members, outsiders }, requested);
     const seed = requested.kind === 'create-cluster' ? members.map(({ name }) => name).slice(0, 1) : [];
-    const options: AddNodeOptions = { ...requested, nodes: [...seed, ...outsiders.map(({ name }) => name)] };
+    const options: RunOptions = { ...requested, nodes: [...seed, ...outsiders.map(({ name }) => name)] };
     const survey = await takeSurvey(cluster, members, options);
     const joined = outsiders.map(({ name }) => name).filter((name) => joinProgress(name, survey) === 'done');
     const notJoined = outsiders.filter(({ name }) => !joined.includes(name));

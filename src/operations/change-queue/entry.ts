@@ -1,6 +1,6 @@
 import type { Result } from '../../format/result.ts';
+import { parseAction } from '../../run-options/actions.ts';
 import { planOf } from '../../runs/migration/run-plan.ts';
-import { parseNamedAction } from '../../runs/options/named-action.ts';
 import { runOptionsOf } from '../../runs/options/operation-flags.ts';
 import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.ts';
 import { migrationWithoutLock } from '../migrate-queues/entry.ts';
@@ -12,11 +12,11 @@ type Input = Omit<OperationInput, 'args'> & { readonly flags: ChangeFlags };
 /** Passes an action of change-queue to the engine. */
 export async function changeCommand(input: Input, words: readonly string[]): Promise<Result> {
   const { cluster, flags } = input;
-  const { action, name, run } = parseNamedAction(words);
-  await reachForAction(changeQueueSpec, action ?? 'run', input);
+  const { action, names, run } = parseAction(words);
+  await reachForAction(changeQueueSpec, action, input);
   const isEnding = action === 'resume' || action === 'abort';
   const orphan = isEnding ? await migrationWithoutLock(cluster, flags.vhost, 'change-queue') : undefined;
   const adopted = orphan && planOf(cluster, await cluster.members(), runOptionsOf('change-queue', flags), orphan);
-  const options = () => changeQueueSpec.options(flags, name === undefined ? [] : [name]);
+  const options = () => changeQueueSpec.options(flags, names);
   return operation(changeQueueSpec, withArguments(input, { action, run }), options, { adopted });
 }

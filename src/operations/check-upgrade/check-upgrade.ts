@@ -5,7 +5,7 @@ import { queueSubjects } from '../../checks/finding.ts';
 import { findLinkLoss } from '../../checks/preflight/federation.ts';
 import type { Verdict } from '../../checks/preflight/verdict.ts';
 import { becomesDenied } from '../../checks/upgrade/deprecations.ts';
-import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { gainsFeature } from '../../versions/capabilities.ts';
 import { defaultLimitText, planRetries } from '../rolling-upgrade/keep-retries.ts';
 import { clients, confirms, globalPrefetch, oldAddresses, onlyLogged } from './clients.ts';

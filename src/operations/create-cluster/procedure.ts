@@ -10,6 +10,7 @@ import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies
 import { uncheckedBlocker, type Verdict, warning } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { ClusterState } from '../../cluster/stored-runs/state-name.ts';
 import { importWithoutGrants } from '../../definitions/import.ts';
 import { parseDefinitions, textSource } from '../../definitions/read-definitions.ts';
@@ -21,12 +22,11 @@ import { withTimeLimit } from '../../runs/engine/wait-until.ts';
 import { awaitSeenByAll } from '../../runs/membership/agreement.ts';
 import { joiningNodeContext } from '../../runs/membership/rollback.ts';
 import { applyOverrides } from '../../runs/planning/preflight.ts';
-import { installsFirstNode } from '../../runs/records/plan.ts';
+import { installsFirstNode, type Plan } from '../../runs/records/plan.ts';
 import { recordMembershipSummary, release } from '../../runs/steps/after-nodes.ts';
 import { verify } from '../../runs/steps/verify.ts';
 import { commandToType } from '../../text/advice.ts';
 import { addNode } from '../add-node/procedure.ts';
-import type { CreationOptions, CreationPlan } from './options.ts';
 import {
   applyGuestAction,
   changesPassword,
@@ -40,7 +40,7 @@ import {
 } from './users-and-definitions.ts';
 
 /** Joins all nodes to the first one, then applies the requested cluster setup. */
-export const createCluster: Procedure<CreationPlan> = {
+export const createCluster: Procedure<Plan> = {
   ...addNode,
   plan: async (cluster, runNodes, options) => {
     const { plan, verdicts } = await addNode.plan(cluster, runNodes, options);
@@ -84,7 +84,7 @@ export const createCluster: Procedure<CreationPlan> = {
   },
 };
 
-async function checkImport(cluster: Cluster, options: CreationOptions): Promise<readonly Verdict[]> {
+async function checkImport(cluster: Cluster, options: RunOptions): Promise<readonly Verdict[]> {
   const { definitions: file = '' } = options;
   const { objects, unknownNames = [] } = parseDefinitions(printJson(await readDefinitions(file)), file);
   const omitting = `To leave out shovels and upstreams, create the cluster without --definitions. Then: ${commandToType('import_definitions', [file], { 'omit-links': true })}`;
@@ -100,7 +100,7 @@ async function checkImport(cluster: Cluster, options: CreationOptions): Promise<
 /** Blocks definitions that change the current user's password: the run could not release its lock. */
 async function checkLockout(
   { api, awaitsInstall, nodes }: Cluster,
-  { definitions = '' }: CreationOptions,
+  { definitions = '' }: RunOptions,
 ): Promise<readonly Verdict[]> {
   try {
     const { name = '' } = awaitsInstall ? { name: await nodes[0]?.login?.username() } : await getCurrentUser(api);
@@ -150,7 +150,7 @@ async function importAndVerify({ cluster, emit, signal }: Engine, file: string, 
 async function pendingSetupSteps(
   cluster: Cluster,
   first: QueryableMember,
-  options: CreationOptions,
+  options: RunOptions,
 ): Promise<readonly ClusterState[]> {
   const { clusterName, definitions, admin, guest = 'keep' } = options;
   const wanted = definitions === undefined ? undefined : await readDefinitions(definitions);

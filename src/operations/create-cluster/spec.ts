@@ -6,11 +6,12 @@ import { lockOnceInstalled } from '../../runs/lock/part-time-lock.ts';
 import { joinOverrides, joinStates } from '../../runs/membership/join-steps.ts';
 import { planJson } from '../../runs/progress/plan-json.ts';
 import { openChangingMembers } from '../../runs/reach/open-run-nodes.ts';
-import { type CreationFlags, type CreationPlan, creationOptionsOf } from './options.ts';
+import type { AddNodePlan } from '../add-node/options.ts';
+import { type CreationFlags, creationOptionsOf } from './options.ts';
 import { createCluster } from './procedure.ts';
 import { creationTexts } from './texts.ts';
 
-export const createClusterSpec: NodeOperationSpec<CreationPlan, CreationFlags> = {
+export const createClusterSpec: NodeOperationSpec<AddNodePlan, CreationFlags> = {
   kind: 'create-cluster',
   options: creationOptionsOf,
   states: [

@@ -1,9 +1,9 @@
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { joinStepsText, missingReplicaHints } from '../../runs/progress/membership-text.ts';
 import { nodeNames, oneAtATime, type RunTexts } from '../../runs/progress/run-texts.ts';
 import { installsFirstNode, type Plan } from '../../runs/records/plan.ts';
-import type { CreationOptions, CreationPlan } from './options.ts';
 
-export const creationTexts: RunTexts<CreationPlan> = {
+export const creationTexts: RunTexts<Plan> = {
   subject: oneAtATime,
   course: (options, plan) => joinText(plan) + setupText(options),
   question: (plan) => {
@@ -30,7 +30,7 @@ function joinText(plan: Plan): string {
 }
 
 /** Describes the setup of a new cluster after its nodes have joined. */
-function setupText({ clusterName, definitions, admin, guest = 'keep' }: CreationOptions): string {
+function setupText({ clusterName, definitions, admin, guest = 'keep' }: RunOptions): string {
   const steps = [
     ...(clusterName === undefined ? [] : [`is named ${clusterName}`]),
     ...(definitions === undefined ? [] : [`gets the definitions from ${definitions}`]),

@@ -8,6 +8,7 @@ import { asRecord } from '../../api/shapes.ts';
 import { existingPasswordFields, getUser, putUser, tagsOf, withPassword } from '../../api/users.ts';
 import type { Node } from '../../cluster/cluster.ts';
 import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { readSecretFile } from '../../config/secrets.ts';
 import { vhostKinds } from '../../definitions/document.ts';
 import { belongsToLink } from '../../definitions/link-exchanges.ts';
@@ -16,10 +17,10 @@ import { placeDefinitions } from '../../definitions/placement.ts';
 import { collectBytes, fileSource, parseDefinitions, requireDefinitions } from '../../definitions/read-definitions.ts';
 import { CheckFailed, NotFound, UsageError } from '../../errors.ts';
 import type { Engine } from '../../runs/engine/engine.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 import { withoutLock } from '../../runs/steps/before-nodes.ts';
 import { runCtl, runCtlOrThrow, toolError, userExists } from '../../runs/steps/node-tool.ts';
 import { decodeText } from '../../text/text-input.ts';
-import type { CreationOptions, CreationPlan } from './options.ts';
 
 const fullPermissions = { configure: '.*', write: '.*', read: '.*' } as const;
 
@@ -69,7 +70,7 @@ async function grantDefaultVhost(api: ManagementApi, name: string): Promise<void
   if (!permissions.some(({ vhost }) => vhost === '/')) await putPermission(api, '/', name, fullPermissions);
 }
 
-type GuestAction = NonNullable<CreationOptions['guest']>;
+type GuestAction = NonNullable<RunOptions['guest']>;
 
 /**
  * True if guest still needs the requested change. Asks the node tool, because the HTTP user may be guest itself. Any
@@ -118,7 +119,7 @@ export interface NewPasswords {
  * Reads each password on first use from its file, a prompt or stdin. The functions throw ConfigError for an unreadable
  * or empty file.
  */
-export function newPasswords({ plan, readSecret }: Engine<CreationPlan>): NewPasswords {
+export function newPasswords({ plan, readSecret }: Engine<Plan>): NewPasswords {
   const { admin = '', adminPasswordFile, guestPasswordFile } = plan.options;
   const read = (file: string | undefined, option: string, prompt: string) =>
     file === undefined ? askPassword(prompt, readSecret) : readSecretFile(file, 'password', `flag ${option}`);

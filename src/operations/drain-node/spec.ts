@@ -11,7 +11,7 @@ import { drainTexts } from './texts.ts';
 
 export const drainNodeSpec: NodeOperationSpec = {
   kind: 'drain-node',
-  options: (flags, nodes) => runOptionsOf('drain-node', { ...flags, nodes }),
+  options: (flags, nodes) => runOptionsOf('drain-node', flags, nodes),
   states: [
     'gate',
     'await-quorum',

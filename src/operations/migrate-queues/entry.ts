@@ -2,6 +2,7 @@ import { joinNames } from '../../checks/finding.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { CheckFailed } from '../../errors.ts';
 import type { Result } from '../../format/result.ts';
+import type { Action } from '../../run-options/actions.ts';
 import { readClusterLock, readStoredPlan } from '../../runs/lock/read-lock.ts';
 import { lockedBy } from '../../runs/lock/run-lock.ts';
 import type { MigrationRunPlan } from '../../runs/migration/options.ts';
@@ -9,7 +10,6 @@ import { type Migration, readMigration, readMigrations } from '../../runs/migrat
 import type { Selection } from '../../runs/migration/plan/vhost-plan.ts';
 import { planOf } from '../../runs/migration/run-plan.ts';
 import { adoptingCommands, awaitsFinish } from '../../runs/migration/status.ts';
-import type { Action } from '../../runs/options/operation-flags.ts';
 import { type OperationInput, operation, reachForAction, withArguments } from '../../runs/runner/dispatch.ts';
 import { migrateQueuesSpec } from './spec.ts';
 

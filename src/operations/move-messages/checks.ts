@@ -19,7 +19,7 @@ import { findWithheld, withheldText } from '../../queues/withheld-messages.ts';
 import { amqp10Blockers } from '../../runs/steps/moved-messages.ts';
 import { commandToType, lines } from '../../text/advice.ts';
 import { nearest } from '../../text/nearest.ts';
-import type { MoveOptions, MoveRunOptions, PlannedMove } from './options.ts';
+import type { MoveOptions, PlannedMove } from './options.ts';
 
 export interface Planned {
   /** Absent if a blocker prevented the count. */
@@ -109,7 +109,7 @@ export function checkMirrors(options: RunOptions, source: QueueFacts, target: Qu
 
 /** Checks that a target has room for the messages. `bytes` is their greatest possible size, if it is known. */
 export function checkRoom(
-  options: MoveRunOptions,
+  options: RunOptions,
   target: QueueFacts,
   needed: { readonly messages: number; readonly bytes: number | undefined },
 ): readonly RunFinding[] {

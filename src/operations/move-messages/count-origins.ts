@@ -5,12 +5,12 @@ import type { Delivery } from '../../amqp/session.ts';
 import { fitsDefaultExchange } from '../../amqp/way-in.ts';
 import { notChecked, type RunFinding } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { QueueFacts } from '../../queues/rules/queue-facts.ts';
 import { commandToType } from '../../text/advice.ts';
 import { allowsLoss, blocker } from './checks.ts';
 import { connect, HeldMessages } from './held-messages.ts';
 import { moveOptionsOf } from './move-run.ts';
-import type { MoveRunOptions } from './options.ts';
 import { type OriginFacts, originOf } from './origins.ts';
 
 /** The bytes that a plan advises to hold if the broker's free memory is unknown. */
@@ -22,7 +22,7 @@ const modestBytes = 100 * 2 ** 20;
  */
 export async function countOrigins(
   cluster: Cluster,
-  options: MoveRunOptions,
+  options: RunOptions,
   source: QueueFacts,
   facts: OriginFacts,
   signal: AbortSignal,

@@ -21,10 +21,10 @@ import {
 } from '../../cluster/stored-runs/lock-record.ts';
 import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.ts';
 import { CheckFailed, Locked } from '../../errors.ts';
+import type { Action } from '../../run-options/actions.ts';
 import type { LockedRun, LockKind } from '../../runs/lock/lock-kind.ts';
 import { type LockSnapshot, readStoredPlan, rethrowWithStartHint } from '../../runs/lock/read-lock.ts';
 import { lockedBy, RunLock } from '../../runs/lock/run-lock.ts';
-import type { Action } from '../../runs/options/operation-flags.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { commandToType } from '../../text/advice.ts';
 import type { MoveOptions, MovePlan } from './options.ts';

@@ -2,6 +2,7 @@ import type { ManagementApi } from '../../api/management-api.ts';
 import { asRecord } from '../../api/shapes.ts';
 import { moveParameter } from '../../cluster/stored-runs/lock-record.ts';
 import { getRecord, putRecord } from '../../cluster/stored-runs/packed-records.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { checkStored, storedVersion } from '../../cluster/stored-runs/stored-version.ts';
 import { CheckFailed, type CliError, Defect, TimedOut, Unavailable } from '../../errors.ts';
 import { quorumCountLagMs } from '../../queues/message-counts.ts';
@@ -11,7 +12,7 @@ import { waitUntil } from '../../runs/engine/wait-until.ts';
 import { demandOneSide } from '../../runs/steps/one-side.ts';
 import { progressText } from '../../runs/steps/shovels.ts';
 import { commandToType } from '../../text/advice.ts';
-import type { MoveOptions, MovePlan, MoveRunOptions, PlannedMove } from './options.ts';
+import type { MoveOptions, MovePlan, PlannedMove } from './options.ts';
 import { readPausedMove } from './paused-moves.ts';
 
 /** The progress of a move. It is stored in the cluster before each batch, so that any machine can continue. */
@@ -185,7 +186,7 @@ function throwVanished(name: string): never {
   throw new CheckFailed(`queue ${name} no longer exists`, { hint: 'Declare it again and resume, or abort.' });
 }
 
-export function moveOptionsOf({ move }: MoveRunOptions): MoveOptions {
+export function moveOptionsOf({ move }: RunOptions): MoveOptions {
   if (move === undefined) throw new Defect('the options name no source queue');
   return move;
 }

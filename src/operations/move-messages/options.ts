@@ -1,27 +1,17 @@
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { UsageError } from '../../errors.ts';
-import { parseNamedAction } from '../../runs/options/named-action.ts';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { parseAction } from '../../run-options/actions.ts';
+import type { moveMessagesOptions } from '../../run-options/queues.ts';
+import { type FlagsFor, runOptionsOf } from '../../runs/options/operation-flags.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { commandToType } from '../../text/advice.ts';
 
-export interface MoveRunOptions extends RunOptions {
-  readonly move?: MoveOptions;
-}
-
 export interface MovePlan extends Plan {
-  readonly options: MoveRunOptions;
   readonly move?: PlannedMove;
 }
 
 /** The command line of `move-messages`. */
-export interface MoveOptions {
-  readonly vhost: string;
-  readonly source: string;
-  /** Absent with --to-origin. */
-  readonly to?: string;
-  readonly limit?: number;
-}
+export type MoveOptions = NonNullable<RunOptions['move']>;
 
 /** The messages that `move-messages` found. It moves no more than these. */
 export interface PlannedMove {
@@ -34,31 +24,22 @@ export interface PlannedMove {
   readonly meanBytes?: number;
 }
 
-export interface MoveFlags extends OperationFlags {
-  readonly vhost: string;
-  readonly to: string | undefined;
-  readonly 'to-origin': boolean;
-  readonly limit: number | undefined;
-}
+export type MoveFlags = FlagsFor<typeof moveMessagesOptions> & { readonly vhost: string };
 
 /** Parses `QUEUE`, `plan QUEUE`, `status`, `history RUN` … Both this and the returned `options` throw UsageError. */
 export function parseMoveInput(words: readonly string[], flags: MoveFlags) {
   const openRun = ['status', 'resume', 'abort'].includes(words[0] ?? '') ? words[1] : undefined;
-  const {
-    action,
-    name: source,
-    run = openRun,
-  } = parseNamedAction(openRun === undefined ? words : words.toSpliced(1, 1));
+  const { action, names, run = openRun } = parseAction(openRun === undefined ? words : words.toSpliced(1, 1));
   const { to, limit, 'to-origin': toOrigin } = flags;
   if (action === 'resume' && (to !== undefined || toOrigin || limit !== undefined))
     throw new UsageError('resume keeps the target and the limit that the run began with', {
       hint: `To change them, end the run first: ${commandToType('move-messages', ['abort'])}`,
     });
-  return { action, run, options: () => moveRunOptionsOf(flags, [source ?? '']) };
+  return { action, run, options: () => moveRunOptionsOf(flags, names) };
 }
 
-export function moveRunOptionsOf(flags: MoveFlags, [source]: readonly string[]): MoveRunOptions {
-  const { vhost, to, limit, 'to-origin': toOrigin } = flags;
+export function moveRunOptionsOf(flags: MoveFlags, [source]: readonly string[]): RunOptions {
+  const { to, 'to-origin': toOrigin } = flags;
   if (!source)
     throw new UsageError('missing name of the source queue', {
       hint: 'Give QUEUE or plan QUEUE. For a run in progress: status, resume, abort',
@@ -66,6 +47,5 @@ export function moveRunOptionsOf(flags: MoveFlags, [source]: readonly string[]):
   if (to !== undefined && toOrigin) throw new UsageError('--to and --to-origin cannot be used together');
   if (!to && !toOrigin) throw new UsageError('missing target', { hint: 'Give --to QUEUE or --to-origin.' });
   if (to === source) throw new UsageError(`queue ${source} is both the source and the target`);
-  const move = { vhost, source, ...(to !== undefined && { to }), ...(limit !== undefined && { limit }) };
-  return { ...runOptionsOf('move-messages', flags), move };
+  return runOptionsOf('move-messages', flags, [source]);
 }

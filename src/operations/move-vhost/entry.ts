@@ -1,8 +1,9 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { isFullName } from '../../config/addresses.ts';
 import type { Result } from '../../format/result.ts';
+import type { Action } from '../../run-options/actions.ts';
 import { readClusterLock } from '../../runs/lock/read-lock.ts';
-import { type Action, checkOptions } from '../../runs/options/operation-flags.ts';
+import { checkOptions } from '../../runs/options/operation-flags.ts';
 import { reachThroughAnyMember } from '../../runs/reach/reach-cluster.ts';
 import { type OperationInput, operation, reachForAction } from '../../runs/runner/dispatch.ts';
 import { isTargetError } from './both-sides.ts';

@@ -1,21 +1,13 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { Defect, UsageError } from '../../errors.ts';
-import { definedFields, type OperationFlags, runOptionsOf, switchHookOf } from '../../runs/options/operation-flags.ts';
+import type { moveVhostOptions } from '../../run-options/queues.ts';
+import { type FlagsFor, runOptionsOf } from '../../runs/options/operation-flags.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 
-export interface MoveOptions {
-  readonly vhost: string;
-  /** Names in the config file. A source without an entry is `SOURCE`. */
-  readonly from: string;
-  readonly to: string;
-  readonly definitionsOnly?: true;
-  /** Seconds. */
-  readonly maxOutage?: number;
-}
+export type MoveOptions = NonNullable<RunOptions['vhostMove']>;
 
 export interface VhostMovePlan extends Plan {
-  readonly options: RunOptions & { readonly vhostMove?: MoveOptions };
   readonly vhostMove?: {
     readonly targetMembers: readonly string[];
     readonly queues: number;
@@ -32,37 +24,24 @@ export interface VhostMovePlan extends Plan {
   };
 }
 
-export interface VhostMoveFlags extends OperationFlags {
-  readonly vhost: string;
-  readonly to: string | undefined;
-  readonly 'definitions-only': boolean;
-  readonly 'max-outage': number | undefined;
-}
+export type VhostMoveFlags = FlagsFor<typeof moveVhostOptions> & { readonly vhost: string };
 
 /** Opens a cluster of the config file. The command closes it. */
 export type OpenCluster = (name: string) => Promise<Cluster>;
 
 /** Throws UsageError. */
-export function vhostMoveOptionsOf(
-  flags: VhostMoveFlags,
-  [from = 'SOURCE']: readonly string[],
-): VhostMovePlan['options'] {
-  const { vhost, to, 'max-outage': maxOutage, 'hook-switch': hook } = flags;
-  const definitionsOnly = flags['definitions-only'] || undefined;
+export function vhostMoveOptionsOf(flags: VhostMoveFlags, names: readonly string[]): RunOptions {
+  const { to, 'max-outage': maxOutage, 'hook-switch': hook, 'definitions-only': definitionsOnly } = flags;
   if (!to)
     throw new UsageError('missing target cluster', {
       hint: 'Give --to with the name of a cluster in the config file.',
     });
   if (definitionsOnly && (hook ?? maxOutage) !== undefined)
     throw new UsageError('--definitions-only causes no downtime, so it takes neither --hook-switch nor --max-outage');
-  return {
-    ...runOptionsOf('move-vhost', flags),
-    ...switchHookOf(flags),
-    vhostMove: { vhost, from, to, ...definedFields({ definitionsOnly, maxOutage }) },
-  };
+  return runOptionsOf('move-vhost', flags, names);
 }
 
-export function moveOptionsOf({ vhostMove }: VhostMovePlan['options']): MoveOptions {
+export function moveOptionsOf({ vhostMove }: RunOptions): MoveOptions {
   if (vhostMove === undefined) throw new Defect('the plan names no virtual host');
   return vhostMove;
 }

@@ -10,7 +10,7 @@ import { removalTexts } from './texts.ts';
 
 export const removeNodeSpec: NodeOperationSpec = {
   kind: 'remove-node',
-  options: (flags, nodes) => runOptionsOf('remove-node', { ...flags, nodes }),
+  options: (flags, nodes) => runOptionsOf('remove-node', flags, nodes),
   states: ['export', ...leaveStates, 'watch-clients', 'verify', 'release'],
   overrides: {
     ...nodeOverrides,

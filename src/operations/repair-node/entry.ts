@@ -13,10 +13,11 @@ import { explanation } from '../../diagnosis/incident.ts';
 import { compareData, largestSide, sideOf } from '../../diagnosis/sides.ts';
 import { asUnknown, CheckFailed, UsageError } from '../../errors.ts';
 import type { Result } from '../../format/result.ts';
+import type { repairNodeOptions } from '../../run-options/nodes.ts';
 import { readOutageLock } from '../../runs/lock/outage-lock.ts';
 import { lockedBy } from '../../runs/lock/run-lock.ts';
 import { parseNodeArguments } from '../../runs/options/node-arguments.ts';
-import type { OperationFlags } from '../../runs/options/operation-flags.ts';
+import type { FlagsFor } from '../../runs/options/operation-flags.ts';
 import { clusterOfNode } from '../../runs/reach/cluster-of-node.ts';
 import { fullName } from '../../runs/reach/open-run-nodes.ts';
 import { stateDirectory, unfinishedRun } from '../../runs/records/journal.ts';
@@ -26,7 +27,7 @@ import { startClusterSpec } from '../start-cluster/spec.ts';
 import type { RepairPlan } from './options.ts';
 import { repairNodeSpec, survivorSpec } from './spec.ts';
 
-type RepairInput = NodeOperationInput<OperationFlags & { readonly gone?: readonly string[] | undefined }>;
+type RepairInput = NodeOperationInput<FlagsFor<typeof repairNodeOptions>>;
 
 /**
  * Runs `repair-node` or one of its subcommands. The diagnosis comes first, because it decides which nodes speak for the

@@ -1,12 +1,13 @@
 // A container ends with its broker, and nothing can be run in it then. So a repair there stops only the application.
+
 import { type Check, toVerdicts } from '../../checks/preflight/verdict.ts';
 import type { JoiningNode } from '../../checks/survey/joining-and-leaving.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
 import { nodeBroker } from '../../machines/broker/broker-service.ts';
-import type { RepairOptions } from './options.ts';
+import type { Repair } from '../../run-options/nodes.ts';
 
 /** Returns the repair as it can be done on this node, or why it cannot. Throws if the node's container does not answer. */
-export async function fitToContainer({ name, node }: Member, repair: RepairOptions): Promise<RepairOptions | Check> {
+export async function fitToContainer({ name, node }: Member, repair: Repair): Promise<Repair | Check> {
   const { cause, remedy } = repair;
   if (node.host.container === undefined || remedy === 'start' || remedy === 'rebuild-dead') return repair;
   if ((await nodeBroker(node.host, name).probe()).runner !== 'container') return repair;

@@ -28,10 +28,12 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { withOwnExport } from '../../cluster/export-fallback.ts';
 import { runParameters } from '../../cluster/stored-runs/lock-record.ts';
 import type { Member, RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { compareDefinitions, objectText } from '../../definitions/differences.ts';
 import { fetchDefinitions } from '../../definitions/read-definitions.ts';
 import { Defect } from '../../errors.ts';
 import { isDown } from '../../machines/broker/broker-service.ts';
+import type { Repair } from '../../run-options/nodes.ts';
 import type { PlanResult } from '../../runs/engine/procedure.ts';
 import { withoutNodes } from '../../runs/membership/agreement.ts';
 import { preflight } from '../../runs/planning/preflight.ts';
@@ -53,7 +55,7 @@ import {
   readDataContents,
   withoutStreamsOf,
 } from './node-data.ts';
-import type { RepairOptions, RepairPlan, RepairRunOptions } from './options.ts';
+import type { RepairPlan } from './options.ts';
 import { isLeftOver, rebuildBlockers, replicaKey } from './rebuild-replicas.ts';
 
 type Checks = Readonly<Record<string, Check>>;
@@ -62,7 +64,7 @@ type Checks = Readonly<Record<string, Check>>;
 export async function planRepair(
   cluster: Cluster,
   runNodes: RunNodes,
-  options: RepairRunOptions,
+  options: RunOptions,
 ): Promise<PlanResult<RepairPlan>> {
   const { members, outsiders } = runNodes;
   const [member] = outsiders;
@@ -296,7 +298,7 @@ async function rejoinChecks(
   leaving: LeavingNode,
   members: readonly Member[],
   data: DataContents,
-  { cause, inPlace }: RepairOptions,
+  { cause, inPlace }: Repair,
 ): Promise<Checks> {
   const { member } = leaving;
   const joining = await surveyJoiningNodes([member], members);

@@ -17,7 +17,7 @@ import { repairTexts, survivorTexts } from './texts.ts';
 
 export const repairNodeSpec: NodeOperationSpec<RepairPlan> = {
   kind: 'repair-node',
-  options: (flags, nodes) => runOptionsOf('repair-node', { ...flags, nodes }),
+  options: (flags, nodes) => runOptionsOf('repair-node', flags, nodes),
   states: [
     'export',
     ...[...Object.values(repairSteps), inPlaceSteps].flatMap((steps) => steps.map(({ state }) => state)),

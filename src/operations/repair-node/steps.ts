@@ -7,6 +7,7 @@ import { diagnoseNode } from '../../diagnosis/diagnose-node.ts';
 import { explanation } from '../../diagnosis/incident.ts';
 import { CheckFailed } from '../../errors.ts';
 import { checkBrokerDown, isDown } from '../../machines/broker/broker-service.ts';
+import type { Repair } from '../../run-options/nodes.ts';
 import { isAccepted } from '../../runs/engine/consent.ts';
 import { type Engine, Paused } from '../../runs/engine/engine.ts';
 import { jobName, runJob } from '../../runs/engine/job.ts';
@@ -31,7 +32,7 @@ import {
   setDataAside,
   withoutStreamsOf,
 } from './node-data.ts';
-import type { RepairOptions, RepairPlan } from './options.ts';
+import type { RepairPlan } from './options.ts';
 import {
   awaitCoordinator,
   coordinatorKey,
@@ -261,7 +262,7 @@ export const inPlaceSteps: readonly RepairStep[] = [
 ];
 
 /** The steps of each remedy. */
-export const repairSteps: Readonly<Record<RepairOptions['remedy'], readonly RepairStep[]>> = {
+export const repairSteps: Readonly<Record<Repair['remedy'], readonly RepairStep[]>> = {
   start: [start, awaitRunning],
   // Without the copy, the start would delete the queues that only this side has.
   restart: [

@@ -4,6 +4,7 @@ import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/
 import { listAllCopies, type QueueCopies, queueTitle } from '../../checks/survey/queue-copies.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { type NodeFacts, ownMembers } from '../../diagnosis/facts.ts';
 import { asUnknown, Defect } from '../../errors.ts';
 import type { PlanResult } from '../../runs/engine/procedure.ts';
@@ -13,7 +14,7 @@ import { hasFeature } from '../../versions/capabilities.ts';
 import { brokenNodeBacklog } from './backlog.ts';
 import { checkGone, goneBlockers } from './gone-nodes.ts';
 import { asideText, type DataContents, readDataContents } from './node-data.ts';
-import type { RepairPlan, RepairRunOptions } from './options.ts';
+import type { RepairPlan } from './options.ts';
 import { canBeManaged, nodePlan, noSurvey, obstacles } from './plan.ts';
 import { findToolLockout } from './shut-out.ts';
 import { neverReturn, stopAgents } from './texts.ts';
@@ -22,7 +23,7 @@ import { neverReturn, stopAgents } from './texts.ts';
 export async function planSurvivor(
   cluster: Cluster,
   { members: [member] }: RunNodes,
-  options: RepairRunOptions,
+  options: RunOptions,
 ): Promise<PlanResult<RepairPlan>> {
   if (member === undefined) throw new Defect('repair-node has no node');
   const { name } = member;

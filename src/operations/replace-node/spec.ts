@@ -13,7 +13,7 @@ import { replacementTexts } from './texts.ts';
 
 export const replaceNodeSpec: NodeOperationSpec<ReplacementPlan> = {
   kind: 'replace-node',
-  options: (flags, nodes) => runOptionsOf('replace-node', { ...flags, nodes }),
+  options: (flags, nodes) => runOptionsOf('replace-node', flags, nodes),
   states: ['export', ...joinStates, 'grow', 'await-sync', ...leaveStates, 'watch-clients', 'verify', 'release'],
   overrides: {
     ...joinOverrides,

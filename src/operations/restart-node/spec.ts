@@ -10,7 +10,7 @@ import { restartNodeTexts } from './texts.ts';
 export const restartNodeSpec: NodeOperationSpec = {
   ...rollingSpec,
   kind: 'restart-node',
-  options: (flags, nodes) => runOptionsOf('restart-node', { ...flags, nodes }),
+  options: (flags, nodes) => runOptionsOf('restart-node', flags, nodes),
   texts: restartNodeTexts,
   procedure: {
     ...rolling,

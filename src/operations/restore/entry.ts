@@ -1,5 +1,6 @@
 import { LoginRefused } from '../../api/errors.ts';
 import { memberNames } from '../../cluster/discovery.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { Result } from '../../format/result.ts';
 import { namesNodeOf, readManifest } from '../../runs/backup-files/backup-directory.ts';
 import { parseDirectoryArguments } from '../../runs/options/directory-arguments.ts';
@@ -7,7 +8,7 @@ import { isUnreachable } from '../../runs/reach/unreachable.ts';
 import { type OperationInput, operation, withArguments, withRunConsole } from '../../runs/runner/dispatch.ts';
 import { restoreOffline } from './offline.ts';
 import { newMachinesAdvice } from './offline-survey.ts';
-import { hasPart, type RestoreFlags, type RestoreOptions } from './options.ts';
+import { hasPart, type RestoreFlags } from './options.ts';
 import { assertNoRun } from './other-runs.ts';
 import { restoreSpec } from './spec.ts';
 
@@ -27,10 +28,7 @@ export async function runRestore(
 }
 
 /** Configuration alone goes without HTTP only if the cluster does not answer. Throws Locked and API errors. */
-async function worksOffline(
-  context: Pick<OperationInput, 'cluster' | 'note'>,
-  options: RestoreOptions,
-): Promise<boolean> {
+async function worksOffline(context: Pick<OperationInput, 'cluster' | 'note'>, options: RunOptions): Promise<boolean> {
   const { cluster } = context;
   if (hasPart(options, 'data')) return true;
   if (hasPart(options, 'definitions')) return false;

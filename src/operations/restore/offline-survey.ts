@@ -4,6 +4,7 @@ import { inspectMachine } from '../../checks/survey/joining-and-leaving.ts';
 import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CliError, DataError, Defect, UsageError } from '../../errors.ts';
 import { type BrokerProbe, brokerUnit } from '../../machines/broker/broker-service.ts';
 import { type BackedUpNode, type Manifest, namesNodeOf } from '../../runs/backup-files/backup-directory.ts';
@@ -17,7 +18,7 @@ import { compareVersions, seriesOf } from '../../versions/capabilities.ts';
 import { type CookieHolder, type CookiePlan, cookieVerdicts, planCookies } from './cookies.ts';
 import { missingFileVerdicts } from './missing-files.ts';
 import { lackingParts, lackingTypeVerdicts, partObstacles, partsCheck } from './moved-parts.ts';
-import { hasPart, type RestoreOptions } from './options.ts';
+import { hasPart } from './options.ts';
 import { addedFileVerdicts, findChangedFiles } from './survey.ts';
 import { findOccupant, findUse, mayRun } from './unused-broker.ts';
 
@@ -46,11 +47,7 @@ export interface OfflineSurvey {
  * Checks the backup and the machines over SSH alone. Throws DataError if data is wanted from a backup without it, and
  * UsageError for nodes that the backup lacks.
  */
-export async function surveyOffline(
-  cluster: Cluster,
-  manifest: Manifest,
-  options: RestoreOptions,
-): Promise<OfflineSurvey> {
+export async function surveyOffline(cluster: Cluster, manifest: Manifest, options: RunOptions): Promise<OfflineSurvey> {
   const selected = selectNodes(cluster, manifest, options);
   const names = selected.map(({ name }) => name);
   const members = await openOutsiders(cluster, names, options);
@@ -86,7 +83,7 @@ export async function surveyOffline(
   return { manifest, nodes, cookies, verdicts: applyOverrides(verdicts, options) };
 }
 
-function selectNodes(cluster: Cluster, { nodes }: Manifest, options: RestoreOptions): readonly BackedUpNode[] {
+function selectNodes(cluster: Cluster, { nodes }: Manifest, options: RunOptions): readonly BackedUpNode[] {
   const withoutData = nodes.filter(({ data }) => data === undefined).map(({ name }) => name);
   if (hasPart(options, 'data') && withoutData.length > 0) {
     throw new DataError(`the backup has no data for ${withoutData.join(', ')}`, {
@@ -105,15 +102,15 @@ function selectNodes(cluster: Cluster, { nodes }: Manifest, options: RestoreOpti
   return nodes.filter(({ name }) => options.nodes?.includes(name) ?? true);
 }
 
-export const newMachinesAdvice = (nodes: readonly BackedUpNode[], options: RestoreOptions): string =>
+export const newMachinesAdvice = (nodes: readonly BackedUpNode[], options: RunOptions): string =>
   nodes.every(({ data }) => data !== undefined)
     ? `On new machines, restore the data too: ${fullRestoreCommand(options)}`
     : withoutDataAdvice(options);
 
-const withoutDataAdvice = ({ backupDir = '' }: RestoreOptions): string =>
+const withoutDataAdvice = ({ backupDir = '' }: RunOptions): string =>
   `On new machines, first form a cluster with create-cluster, then run: ${commandToType('restore', [backupDir], { definitions: true, configuration: true })}`;
 
-const fullRestoreCommand = ({ backupDir = '' }: RestoreOptions): string =>
+const fullRestoreCommand = ({ backupDir = '' }: RunOptions): string =>
   commandToType('restore', [backupDir], { configuration: true, data: true });
 
 interface Subject {
@@ -121,7 +118,7 @@ interface Subject {
   readonly node: BackedUpNode;
   /** All nodes that are restored. */
   readonly names: readonly string[];
-  readonly options: RestoreOptions;
+  readonly options: RunOptions;
   /** A damaged backup already has a blocker, and may be unreadable. */
   readonly isIntact: boolean;
 }

@@ -1,5 +1,6 @@
 import { messageOf } from '../../checks/finding.ts';
 import type { NodeProgress } from '../../checks/survey/survey.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { readManifest } from '../../runs/backup-files/backup-directory.ts';
 import type { RunConsole } from '../../runs/engine/engine.ts';
 import { MachineLock } from '../../runs/lock/machine-lock.ts';
@@ -15,7 +16,7 @@ import { missingFilesCheck } from './missing-files.ts';
 import { partsCheck } from './moved-parts.ts';
 import { restoreNodes } from './offline-steps.ts';
 import { newMachinesAdvice, type OfflineNode, type OfflineSurvey, surveyOffline } from './offline-survey.ts';
-import { hasPart, type RestoreOptions, type RestorePlan } from './options.ts';
+import { hasPart, type RestorePlan } from './options.ts';
 import { assertNoRunOnMachines } from './other-runs.ts';
 import { nodePlan } from './procedure.ts';
 import { restoreSpec } from './spec.ts';
@@ -28,7 +29,7 @@ import { mayRun } from './unused-broker.ts';
  */
 export async function restoreOffline(
   console: RunConsole,
-  options: RestoreOptions,
+  options: RunOptions,
   { planOnly: only, json }: { planOnly: boolean; json: boolean },
 ): Promise<number> {
   const { cluster, stateDirectory } = console;
@@ -68,13 +69,9 @@ export async function restoreOffline(
   }
 }
 
-const partsText = ({ restores = [] }: RestoreOptions): string => restores.join(' and ');
+const partsText = ({ restores = [] }: RunOptions): string => restores.join(' and ');
 
-function buildPlan(
-  { cluster }: RunConsole,
-  { manifest, nodes, cookies }: OfflineSurvey,
-  options: RestoreOptions,
-): Plan {
+function buildPlan({ cluster }: RunConsole, { manifest, nodes, cookies }: OfflineSurvey, options: RunOptions): Plan {
   const isToDo = (entry: OfflineNode) =>
     entry.probe === undefined || entry.needsData || nodeDetails(entry).length > 0 || cookies.receivers.includes(entry);
   return {
@@ -130,7 +127,7 @@ async function runJournaled(console: RunConsole, plan: RestorePlan, survey: Offl
 }
 
 /** Repeats the warnings that matter before the start, and says how to start. */
-function nextSteps(survey: OfflineSurvey, options: RestoreOptions): string {
+function nextSteps(survey: OfflineSurvey, options: RunOptions): string {
   const lines = survey.verdicts
     .filter(
       ({ check }) =>
@@ -142,7 +139,7 @@ function nextSteps(survey: OfflineSurvey, options: RestoreOptions): string {
   return [...lines, ...(hasPart(options, 'data') ? [start] : stepsAfterFiles(survey, options))].join('\n');
 }
 
-function stepsAfterFiles({ nodes, manifest }: OfflineSurvey, options: RestoreOptions): readonly string[] {
+function stepsAfterFiles({ nodes, manifest }: OfflineSurvey, options: RunOptions): readonly string[] {
   const lines = ['The files take effect at the next start of each node.', newMachinesAdvice(manifest.nodes, options)];
   const running = nodes.filter(({ probe }) => probe !== undefined && mayRun(probe));
   lines.push(

@@ -1,5 +1,6 @@
 import type { Verdict } from '../../checks/preflight/verdict.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { objectText } from '../../definitions/differences.ts';
 import { CliError, DataError, FileError, UsageError } from '../../errors.ts';
 import { type BackedUpNode, type Manifest, readManifest } from '../../runs/backup-files/backup-directory.ts';
@@ -13,7 +14,7 @@ import { release } from '../../runs/steps/after-nodes.ts';
 import { saveInitialDefinitions } from '../../runs/steps/before-nodes.ts';
 import { reportInventory } from '../../runs/steps/report-inventory.ts';
 import { missingFileVerdicts } from './missing-files.ts';
-import type { RestoreOptions, RestorePlan } from './options.ts';
+import type { RestorePlan } from './options.ts';
 import { readChangedFiles, readRestoreFacts, restoreTurn } from './steps.ts';
 import {
   addedFileVerdicts,
@@ -105,7 +106,7 @@ export const restore: Procedure<RestorePlan> = {
 };
 
 /** Members whose files are restored. Throws UsageError for a name that the backup or the cluster does not have. */
-function selectMembers(members: readonly Member[], { nodes }: Manifest, options: RestoreOptions): readonly Member[] {
+function selectMembers(members: readonly Member[], { nodes }: Manifest, options: RunOptions): readonly Member[] {
   if (options.restores?.includes('configuration') !== true) return [];
   const backedUp = nodes.map(({ name }) => name);
   const unknownNode = options.nodes?.find(
@@ -140,7 +141,7 @@ async function compareFiles(member: Member, node: BackedUpNode, directory: strin
   }
 }
 
-const withNodes = (options: RestoreOptions, selected: readonly Member[]): RestoreOptions =>
+const withNodes = (options: RunOptions, selected: readonly Member[]): RunOptions =>
   options.restores?.includes('configuration') === true
     ? { ...options, nodes: selected.map(({ name }) => name) }
     : options;

@@ -6,13 +6,14 @@ import type { Member } from '../../cluster/stored-runs/member.ts';
 import type { DefinedObjects } from '../../definitions/defined-objects.ts';
 import { importWithoutGrants } from '../../definitions/import.ts';
 import { CheckFailed } from '../../errors.ts';
+import type { RestorePart } from '../../run-options/backups.ts';
 import { type BackedUpNode, readManifest } from '../../runs/backup-files/backup-directory.ts';
 import { archiveFiles, listConfigurationFiles, restoreFiles } from '../../runs/backup-files/configuration.ts';
 import { rethrowAsDamagedCopy, verifyConfigurationArchive } from '../../runs/backup-files/verify.ts';
 import { consentTo, isAccepted } from '../../runs/engine/consent.ts';
 import { type NodeContext, nodeConditions, type Step, type Turn } from '../../runs/engine/node-turn.ts';
 import { readingFile, writingFile } from '../../system/file-error.ts';
-import type { RestorePart, RestorePlan } from './options.ts';
+import type { RestorePlan } from './options.ts';
 import { findChangedFiles, isImported, previewRestoreImport, readBackupDefinitions } from './survey.ts';
 
 export interface RestoreFacts {

@@ -8,6 +8,7 @@ import type { Cluster } from '../../cluster/cluster.ts';
 import { runParameters } from '../../cluster/stored-runs/lock-record.ts';
 import type { Member, QueryableMember } from '../../cluster/stored-runs/member.ts';
 import { hasMigration, withoutMigration } from '../../cluster/stored-runs/migration-objects.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { DefinedObjects } from '../../definitions/defined-objects.ts';
 import { fieldsText, isPassword, objectText } from '../../definitions/differences.ts';
 import { findObstacles, obstacleText } from '../../definitions/import-obstacles.ts';
@@ -29,14 +30,13 @@ import { listConfigurationFiles } from '../../runs/backup-files/configuration.ts
 import { verifyBackupParts } from '../../runs/backup-files/verify.ts';
 import { andMore } from '../../text/first-few.ts';
 import { compareVersions, seriesOf } from '../../versions/capabilities.ts';
-import type { RestoreOptions } from './options.ts';
 
 /** Checks that the backup is intact and matches the target nodes. */
 export async function backupVerdicts(
   manifest: Manifest,
   members: readonly Member[],
   selected: readonly Member[],
-  { backupDir = '', restores = [] }: RestoreOptions,
+  { backupDir = '', restores = [] }: RunOptions,
 ): Promise<readonly Verdict[]> {
   const { nodes, definitions } = manifest;
   const used = nodes.filter(({ name }) => selected.some((member) => member.name === name));
@@ -106,7 +106,7 @@ export interface BackupDefinitions extends PlacedDefinitions {
 export async function readBackupDefinitions(
   directory: string,
   { definitions }: Manifest,
-  options?: RestoreOptions,
+  options?: RunOptions,
 ): Promise<BackupDefinitions> {
   const read = async (source: DefinitionsSource) => ({
     source,

@@ -1,32 +1,13 @@
-import { basename, resolve } from 'node:path';
-import type { Hook, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { basename } from 'node:path';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { UsageError } from '../../errors.ts';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
-import type { Plan } from '../../runs/records/plan.ts';
+import type { rollingRestartOptions } from '../../run-options/nodes.ts';
+import { type FlagsFor, runOptionsOf } from '../../runs/options/operation-flags.ts';
 
-export interface RestartFlags extends OperationFlags {
-  readonly 'hook-stopped'?: readonly string[] | undefined;
-  readonly reboot?: boolean;
-  readonly 'if-needed'?: boolean;
-  readonly put?: string | undefined;
-}
-
-export interface RestartOptions extends RunOptions {
-  /** Runs as root on each node's machine while its broker is down. */
-  readonly hookStopped?: Hook;
-  /** Reboot each node's machine while its broker is down. */
-  readonly reboot?: boolean;
-  /** Skip the nodes on which nothing has changed since the broker started. */
-  readonly ifNeeded?: boolean;
-}
-
-export interface RestartPlan extends Plan {
-  readonly options: RestartOptions;
-}
+export type RestartFlags = FlagsFor<typeof rollingRestartOptions>;
 
 /** Builds the options of `rolling-restart`. Throws UsageError for invalid combinations. */
-export function restartOptionsOf(flags: RestartFlags): RestartOptions {
-  const { 'hook-stopped': argv, reboot, 'if-needed': ifNeeded, put } = flags;
+export function restartOptionsOf(flags: RestartFlags): RunOptions {
   const options = runOptionsOf('restart', flags);
   const needsMachine = (['hook-stopped', 'reboot', 'if-needed', 'put'] as const).find((name) => flags[name]);
   if (options.commands !== undefined && needsMachine !== undefined) {
@@ -34,16 +15,8 @@ export function restartOptionsOf(flags: RestartFlags): RestartOptions {
       hint: 'It needs a broker that rabbitctl can find and inspect on its machine.',
     });
   }
-  if (put !== undefined) checkFileName(put);
-  const trial = flags.trial === true || (put !== undefined && flags['skip-trial'] !== true);
-  return {
-    ...options,
-    ...(argv !== undefined && { hookStopped: { argv, where: 'node' } }),
-    ...(reboot && { reboot }),
-    ...(ifNeeded && { ifNeeded }),
-    ...(put !== undefined && { put: resolve(put) }),
-    ...(trial && { trial }),
-  };
+  if (flags.put !== undefined) checkFileName(flags.put);
+  return options;
 }
 
 /** Throws UsageError for a file that `--put` does not take. */
@@ -59,5 +32,5 @@ export function checkFileName(file: string): void {
 }
 
 /** True if a restart changes each machine while its broker is down. */
-export const changesMachines = ({ hookStopped, put, reboot }: RestartOptions): boolean =>
+export const changesMachines = ({ hookStopped, put, reboot }: RunOptions): boolean =>
   hookStopped !== undefined || put !== undefined || reboot === true;

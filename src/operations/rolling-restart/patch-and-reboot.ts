@@ -10,11 +10,11 @@ import type { NodeContext, Step } from '../../runs/engine/node-turn.ts';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.ts';
 import { changesText, packageChanges } from '../../runs/progress/words.ts';
 import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.ts';
 import { script } from '../../ssh/script.ts';
 import { commandOnMachine } from '../../text/advice.ts';
 import { isErlangSupported, unmetErlangMinimum } from '../../versions/version-requirements.ts';
-import type { RestartPlan } from './options.ts';
 import { type RestartFacts, stoppedUnit } from './restart-facts.ts';
 import { readRecord, recordArgv, runOnRecord } from './restart-record.ts';
 
@@ -22,7 +22,7 @@ import { readRecord, recordArgv, runOnRecord } from './restart-record.ts';
 export const hookStopped: Step<RestartFacts> = {
   state: 'hook-stopped',
   isDone: (facts) => hasReachedPhase(facts, 'starting'),
-  perform: async (context: NodeContext<RestartPlan>) => {
+  perform: async (context: NodeContext<Plan>) => {
     const { engine, member } = context;
     if ((await readRecord(engine, member)).left.includes('hook-stopped')) {
       const { cluster, options } = engine.plan;

@@ -6,10 +6,10 @@ import { type MemberSurvey, pendingMembers, type Survey } from '../../checks/sur
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import type { Procedure } from '../../runs/engine/procedure.ts';
 import { makePlan } from '../../runs/planning/preflight.ts';
-import type { NodePlan } from '../../runs/records/plan.ts';
+import type { NodePlan, Plan } from '../../runs/records/plan.ts';
 import { settingsOf } from '../../versions/config-settings.ts';
 import { restartChecks } from './checks.ts';
-import { changesMachines, type RestartOptions, type RestartPlan } from './options.ts';
+import { changesMachines } from './options.ts';
 import { rebootCheck } from './reboot-check.ts';
 import { restartReasons } from './restart-reasons.ts';
 import { planSettings, type SettingsPlan } from './settings-plan.ts';
@@ -22,7 +22,7 @@ interface Outlook {
 }
 
 /** Plans `rolling-restart`. Throws the errors of `makePlan` and `readSettingsFile`. */
-export const planRestart: Procedure<RestartPlan>['plan'] = async (cluster, { members }, requested) => {
+export const planRestart: Procedure<Plan>['plan'] = async (cluster, { members }, requested) => {
   const file = requested.put === undefined ? undefined : readSettingsFile(requested.put);
   const outlooks = new Map<string, Promise<Outlook>>();
   const outlookOf = (surveyed: MemberSurvey): Promise<Outlook> => {
@@ -68,11 +68,7 @@ export const planRestart: Procedure<RestartPlan>['plan'] = async (cluster, { mem
   };
 };
 
-async function lookAhead(
-  surveyed: MemberSurvey,
-  options: RestartOptions,
-  content: string | undefined,
-): Promise<Outlook> {
+async function lookAhead(surveyed: MemberSurvey, options: RunOptions, content: string | undefined): Promise<Outlook> {
   const [settings, changes] = await Promise.all([
     content === undefined ? undefined : planSettings(surveyed, basename(options.put ?? ''), content),
     options.ifNeeded ? restartReasons(surveyed, options) : undefined,

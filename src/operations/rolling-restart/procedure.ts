@@ -1,18 +1,19 @@
 import { mapSideBySide } from '../../async/side-by-side.ts';
 import { memberNamed } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CliError } from '../../errors.ts';
 import { type Engine, Paused, runClusterState } from '../../runs/engine/engine.ts';
 import { nodeConditions, type Step, type Turn, turnRunner } from '../../runs/engine/node-turn.ts';
 import type { NodeStatusInput, Procedure } from '../../runs/engine/procedure.ts';
 import { noteFinishedPart } from '../../runs/lock/finished-parts.ts';
 import type { NodeStatus } from '../../runs/progress/status-text.ts';
-import type { NodePlan } from '../../runs/records/plan.ts';
+import type { NodePlan, Plan } from '../../runs/records/plan.ts';
 import { awaitCatchup, awaitRejoin, soak } from '../../runs/rolling/health-gates.ts';
 import { endStoppedTurn, halfWayFirst, rolling, rollingStatus, rollingTurn } from '../../runs/rolling/procedure.ts';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.ts';
 import { clearJobs } from '../../runs/steps/after-nodes.ts';
 import { commandToType } from '../../text/advice.ts';
-import { changesMachines, type RestartOptions, type RestartPlan } from './options.ts';
+import { changesMachines } from './options.ts';
 import { hookStopped, reboot } from './patch-and-reboot.ts';
 import { planRestart } from './plan.ts';
 import { keepScript, orPutBack, orPutBackAtAlarm, putSettings, SettingsFailed, watchAlarms } from './put-settings.ts';
@@ -23,7 +24,7 @@ import { planRestartRollback, restartStateAfterAbort } from './rollback.ts';
 import { tryRestart } from './trial.ts';
 
 /** `rolling-restart`. Without work on the machines, it is the procedure `rolling`. */
-export const rollingRestart: Procedure<RestartPlan> = {
+export const rollingRestart: Procedure<Plan> = {
   ...rolling,
   plan: planRestart,
   tryPlan: tryRestart,
@@ -63,7 +64,7 @@ export const prepareMachines = (engine: Engine): Promise<void> =>
   });
 
 /** The turn of a restart, with the work on the machine before `start`. The reboot comes last, because it starts the broker. */
-function turnWithWork(options: RestartOptions): Turn<RestartFacts> {
+function turnWithWork(options: RunOptions): Turn<RestartFacts> {
   const work = [
     ...(options.hookStopped === undefined ? [] : [hookStopped]),
     ...(options.put === undefined ? [] : [putSettings]),

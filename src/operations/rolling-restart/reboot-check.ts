@@ -2,12 +2,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { joinNames } from '../../checks/finding.ts';
 import { type Check, type RunFinding, toVerdicts } from '../../checks/preflight/verdict.ts';
 import { type MemberSurvey, pendingMembers } from '../../checks/survey/survey.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CheckFailed } from '../../errors.ts';
 import type { Host } from '../../ssh/host.ts';
-import type { RestartOptions } from './options.ts';
 
 /** Checks that a reboot takes down only its own node: no other broker, not rabbitctl, and not its way to another node. */
-export const rebootCheck: Check = async (survey, options: RestartOptions) => {
+export const rebootCheck: Check = async (survey, options: RunOptions) => {
   if (!options.reboot) return [];
   // `reach` reports the other members.
   const reached = survey.members.filter(({ probe }) => probe !== undefined);

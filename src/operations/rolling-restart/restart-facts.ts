@@ -7,15 +7,15 @@ import { inspectNode, type NodeFacts, type Phase } from '../../runs/engine/node-
 import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.ts';
 import { isRetryableAfterStart } from '../../runs/engine/wait-until.ts';
 import { ifUnreachable } from '../../runs/reach/unreachable.ts';
+import type { Plan } from '../../runs/records/plan.ts';
 import { checkBrokerDown } from '../../runs/rolling/stop-and-start.ts';
-import type { RestartPlan } from './options.ts';
 import { prepareMachine, type RestartRecord, readRecord } from './restart-record.ts';
 
 /** The progress of a node in a restart that changes its machine. */
 export interface RestartFacts extends NodeFacts, RestartRecord {}
 
 /** Inspects a node once. A new process counts only if the machine has had all its work. Throws like `inspectNode`. */
-export async function inspectRestart(context: NodeContext<RestartPlan>): Promise<RestartFacts> {
+export async function inspectRestart(context: NodeContext<Plan>): Promise<RestartFacts> {
   const record = await readRecord(context.engine, context.member);
   const facts = await inspectNode(context);
   return { ...facts, ...record, phase: phaseWith(record, facts, context.engine.plan.options.reboot === true) };
@@ -30,7 +30,7 @@ function phaseWith({ left }: RestartRecord, { phase, drained }: NodeFacts, reboo
 }
 
 /** Inspects a node at the start of its turn. Waits for a machine that reboots, and for a boot that the turn must undo. */
-export async function awaitRestartFacts(context: NodeContext<RestartPlan>): Promise<RestartFacts> {
+export async function awaitRestartFacts(context: NodeContext<Plan>): Promise<RestartFacts> {
   const { engine, member, plan } = context;
   const facts = await inspectRestart(context).catch(async (error: unknown) => {
     if (!(error instanceof CliError) || !engine.plan.options.reboot || (await isSeenRunning(context))) throw error;

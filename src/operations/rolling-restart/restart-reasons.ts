@@ -1,13 +1,13 @@
 import { posix } from 'node:path';
 import { joinNames } from '../../checks/finding.ts';
 import type { MemberSurvey } from '../../checks/survey/survey.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CliError } from '../../errors.ts';
 import { script } from '../../ssh/script.ts';
 import { runAsOwner } from '../../ssh/sudo.ts';
-import type { RestartOptions } from './options.ts';
 
 /** Lists what has changed on a node since its broker started. A node that cannot be inspected has that as its reason. */
-export async function restartReasons(surveyed: MemberSurvey, { reboot }: RestartOptions): Promise<readonly string[]> {
+export async function restartReasons(surveyed: MemberSurvey, { reboot }: RunOptions): Promise<readonly string[]> {
   const { member, name, installed } = surveyed;
   const unknown = (why: string) => [`not checked: ${why}`];
   if (installed === undefined) return unknown('its packages are unknown');

@@ -4,15 +4,15 @@
 
 import { readSettingsFile } from '../../checks/survey/settings-file.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CheckFailed, Unavailable } from '../../errors.ts';
 import { retryFunction } from '../../machines/packages/apt-scripts.ts';
 import type { Engine } from '../../runs/engine/engine.ts';
 import { jobName } from '../../runs/engine/job.ts';
-import type { NodePlan } from '../../runs/records/plan.ts';
+import type { NodePlan, Plan } from '../../runs/records/plan.ts';
 import type { ExecOptions } from '../../ssh/host.ts';
 import { script } from '../../ssh/script.ts';
 import { runAsRoot } from '../../ssh/sudo.ts';
-import type { RestartOptions, RestartPlan } from './options.ts';
 
 /** The states that change a machine while its broker is down, in order. */
 export type MachineWork = 'hook-stopped' | 'put-settings' | 'reboot';
@@ -45,7 +45,7 @@ export async function readRecord({ run, plan }: ThisRun, member: Member): Promis
   };
 }
 
-const workOf = ({ hookStopped, put, reboot }: RestartOptions): readonly MachineWork[] => [
+const workOf = ({ hookStopped, put, reboot }: RunOptions): readonly MachineWork[] => [
   ...(hookStopped === undefined ? [] : (['hook-stopped'] as const)),
   ...(put === undefined ? [] : (['put-settings'] as const)),
   ...(reboot ? (['reboot'] as const) : []),
@@ -56,7 +56,7 @@ const workOf = ({ hookStopped, put, reboot }: RestartOptions): readonly MachineW
  * run needs no local file. Throws the errors of `readSettingsFile` and `runOnRecord`.
  */
 export async function prepareMachine(
-  engine: Engine<RestartPlan>,
+  engine: Engine<Plan>,
   member: Member,
   node: NodePlan,
   seconds: number,

@@ -5,11 +5,10 @@ import { jobName, jobText } from '../../runs/engine/job.ts';
 import { type NodeContext, nodeContext } from '../../runs/engine/node-turn.ts';
 import type { NodeAfterAbort, Rollback } from '../../runs/engine/procedure.ts';
 import { ifUnreachable } from '../../runs/reach/unreachable.ts';
-import type { NodePlan } from '../../runs/records/plan.ts';
+import type { NodePlan, Plan } from '../../runs/records/plan.ts';
 import { awaitRejoin } from '../../runs/rolling/health-gates.ts';
 import { contextOf, enterState, planRollingRollback, rollingStateAfterAbort } from '../../runs/rolling/rollback.ts';
 import { awaitBoot, start } from '../../runs/rolling/stop-and-start.ts';
-import type { RestartPlan } from './options.ts';
 import { checkPackages } from './patch-and-reboot.ts';
 import { checkNoAlarm, putBack, settingsHider } from './put-settings.ts';
 import { awaitBootAttempt, inspectRestart, type RestartFacts } from './restart-facts.ts';
@@ -19,7 +18,7 @@ import { readRecord } from './restart-record.ts';
  * Plans `abort` for a node whose machine the run changes. A node that is down or fails with the new settings gets the
  * previous ones back, and is started. What the hook did stays.
  */
-export async function planRestartRollback(engine: Engine<RestartPlan>, node: NodePlan): Promise<Rollback> {
+export async function planRestartRollback(engine: Engine<Plan>, node: NodePlan): Promise<Rollback> {
   if (memberNamed(engine, node.name) === undefined) return planRollingRollback(engine, node);
   const context = contextOf(engine, node, 'gate');
   await awaitJobs(context);

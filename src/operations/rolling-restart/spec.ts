@@ -3,11 +3,11 @@ import { restartStates } from '../../cluster/stored-runs/state-name.ts';
 import type { OperationSpec, PlannedProgram } from '../../runs/engine/operation-spec.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { rollingSpec } from '../../runs/rolling/rolling-spec.ts';
-import { type RestartFlags, type RestartPlan, restartOptionsOf } from './options.ts';
+import { type RestartFlags, restartOptionsOf } from './options.ts';
 import { rollingRestart } from './procedure.ts';
 import { restartTexts } from './texts.ts';
 
-export const rollingRestartSpec: OperationSpec<RestartPlan, RestartFlags> = {
+export const rollingRestartSpec: OperationSpec<Plan, RestartFlags> = {
   ...rollingSpec,
   kind: 'restart',
   options: restartOptionsOf,

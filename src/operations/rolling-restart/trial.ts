@@ -8,7 +8,6 @@ import { nothingToDo, type Plan } from '../../runs/records/plan.ts';
 import { strictHider } from '../../runs/trial/config-files.ts';
 import { failedTrial, findingsOn, toTrialVerdicts } from '../../runs/trial/judge.ts';
 import { explainInterruption, runTrial, type TrialRequest } from '../../runs/trial/run-trial.ts';
-import type { RestartPlan } from './options.ts';
 
 /** A restart needs no download, so its trial is part of the plan, and a failure leaves no open run. */
 export async function tryRestart(
@@ -26,7 +25,7 @@ export async function tryRestart(
  * `--put`. Throws if it is interrupted, and the errors of `readSettingsFile`.
  */
 async function restartTrialVerdicts(
-  { plan, members, signal }: Pick<Engine<RestartPlan>, 'members' | 'plan' | 'signal'>,
+  { plan, members, signal }: Pick<Engine<Plan>, 'members' | 'plan' | 'signal'>,
   note: (node: string, line: string) => void,
 ): Promise<readonly Verdict[]> {
   const { put, timeouts } = plan.options;

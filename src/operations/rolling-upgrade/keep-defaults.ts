@@ -20,7 +20,7 @@ import { type MemberSurvey, pendingMembers, sourceVersion, targetVersion } from 
 import { memberNamed } from '../../cluster/stored-runs/member.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { asUnknown } from '../../errors.ts';
-import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
 import type { PlanResult } from '../../runs/engine/procedure.ts';
 import type { AddedFile, AddedPolicy } from '../../runs/records/plan.ts';

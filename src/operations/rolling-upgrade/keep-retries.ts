@@ -17,9 +17,9 @@ import {
   planCopies,
   withDefaults,
 } from '../../queues/quorum/policies.ts';
-import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
 import { deliveryLimitOf } from '../../queues/rules/delivery-limit.ts';
 import { policyDefinitionOf, type VhostPolicies } from '../../queues/rules/policy.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { listEndpoints } from '../../runs/migration/plan/nservicebus.ts';
 import type { AddedPolicy } from '../../runs/records/plan.ts';
 import { compareVersions, hasFeature } from '../../versions/capabilities.ts';

@@ -10,12 +10,13 @@ import { notChecked, type RunFinding, toVerdicts } from '../../checks/preflight/
 import type { QueryableMember } from '../../cluster/stored-runs/member.ts';
 import { Defect } from '../../errors.ts';
 import { hashExchangeType, parseShardName, shardName } from '../../queues/shards.ts';
+import type { ShardingOptions } from '../../run-options/queues.ts';
 import { type Engine, runClusterState } from '../../runs/engine/engine.ts';
 import type { Abort, ClusterProcedure } from '../../runs/engine/procedure.ts';
 import { ifUnreachable } from '../../runs/reach/unreachable.ts';
 import { noteAbsent } from '../../runs/steps/one-side.ts';
 import { commandToType } from '../../text/advice.ts';
-import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.ts';
+import type { ShardingPlan, ShardLayout } from './options.ts';
 import { withShardProgress } from './progress.ts';
 import { runShardState } from './shard-state.ts';
 import {

@@ -10,13 +10,14 @@ import { visible } from '../../format/visible.ts';
 import { countMessages } from '../../queues/message-counts.ts';
 import { replicasLeftBehind } from '../../queues/missing-replicas.ts';
 import { hashExchangeType } from '../../queues/shards.ts';
+import type { ShardingOptions } from '../../run-options/queues.ts';
 import { isAccepted } from '../../runs/engine/consent.ts';
 import type { Engine } from '../../runs/engine/engine.ts';
 import type { ClusterProcedure } from '../../runs/engine/procedure.ts';
 import { noteAbsent } from '../../runs/steps/one-side.ts';
 import { commandToType } from '../../text/advice.ts';
 import { clearNames } from './clear-names.ts';
-import type { ShardingOptions, ShardingPlan, ShardLayout } from './options.ts';
+import type { ShardingPlan, ShardLayout } from './options.ts';
 import { type Progress, withShardProgress } from './progress.ts';
 import { runShardState } from './shard-state.ts';
 import {

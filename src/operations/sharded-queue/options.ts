@@ -1,30 +1,13 @@
 import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { UsageError } from '../../errors.ts';
+import type { ShardingOptions } from '../../run-options/queues.ts';
 import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { commandToType } from '../../text/advice.ts';
 
-export interface ShardingRunOptions extends RunOptions {
-  readonly sharding?: ShardingOptions;
-}
-
 export interface ShardingPlan extends Plan {
-  readonly options: ShardingRunOptions;
   readonly sharded?: ShardLayout;
-}
-
-/** The command line of a run on a sharded queue. */
-export interface ShardingOptions {
-  readonly vhost: string;
-  readonly name: string;
-  /** --if-exists or --if-not-exists. */
-  readonly conditional: boolean;
-  /** The remaining fields are for a declaration. */
-  readonly shards?: number;
-  /** JSON text, which keeps the types of numbers in the journal. */
-  readonly queueArguments?: string;
-  readonly exchangeArguments?: string;
 }
 
 /** The objects that a run creates or deletes. A deletion stores them, so that `abort` can create them again. */
@@ -63,13 +46,13 @@ export interface ShardingFlags extends OperationFlags {
 }
 
 /** Throws UsageError. */
-export function declarationOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): ShardingRunOptions {
+export function declarationOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): RunOptions {
   const sharding = { ...selection(name, flags), ...declaration(name, flags) };
   return { ...runOptionsOf('declare-sharded-queue', flags), sharding };
 }
 
 /** Throws UsageError. */
-export function deletionOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): ShardingRunOptions {
+export function deletionOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): RunOptions {
   return { ...runOptionsOf('delete-sharded-queue', flags), sharding: selection(name, flags) };
 }
 

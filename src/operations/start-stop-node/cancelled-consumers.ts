@@ -13,7 +13,7 @@ import {
 
 interface StopInput {
   readonly cluster: Cluster;
-  readonly flags: { readonly 'keep-connections'?: boolean };
+  readonly flags: { readonly 'keep-connections'?: boolean | undefined };
   readonly signal: AbortSignal;
   note(line: string): void;
 }

@@ -26,9 +26,10 @@ import {
 } from '../../machines/broker/broker-service.ts';
 import type { brokerState } from '../../output/answers/operations.ts';
 import { asReport, reportResult } from '../../output/report.ts';
+import type { commands, keepConnections } from '../../run-options/shared.ts';
 import { readLockIfUp } from '../../runs/lock/read-lock.ts';
 import { lockedBy } from '../../runs/lock/run-lock.ts';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import { type FlagsFor, runOptionsOf } from '../../runs/options/operation-flags.ts';
 import { chooseEngine } from '../../runs/reach/by-engine.ts';
 import { openOutsiders } from '../../runs/reach/open-members.ts';
 import { fullName } from '../../runs/reach/open-run-nodes.ts';
@@ -43,7 +44,7 @@ import { assertNoBacklog, assertStopIsSafe } from './stop-checks.ts';
 export interface BrokerCommandInput {
   readonly cluster: Cluster;
   readonly args: { readonly node: string };
-  readonly flags: Pick<OperationFlags, 'start-command' | 'stop-command' | 'commands-on' | 'keep-connections'> & {
+  readonly flags: FlagsFor<{ commands: typeof commands; keepConnections: typeof keepConnections }> & {
     readonly wait: number;
     readonly 'dry-run'?: boolean;
     readonly 'allow-unavailable-queues'?: boolean;
@@ -166,8 +167,8 @@ async function findBroker(
   const where = flags['commands-on'] ?? 'node';
   // A restart needs three commands. Only the given one runs here.
   const unused = { 'start-command': [], 'stop-command': [], 'version-command': [] };
-  const commands = command && { ...unused, [`${action}-command`]: command, 'commands-on': where };
-  const given = runOptionsOf('restart-node', { nodes: [name], ...commands });
+  const typed = command && { ...unused, [`${action}-command`]: command, 'commands-on': where };
+  const given = runOptionsOf('restart-node', { ...typed }, [name]);
   const options = await chooseEngine(cluster, given, await cluster.named([name]));
   const [member] = await openOutsiders(cluster, [name], options);
   if (member === undefined) throw new CheckFailed(`${name} was not found`);

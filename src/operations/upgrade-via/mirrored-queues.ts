@@ -10,7 +10,7 @@ import { joinQueues } from '../../checks/queue-list.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { upgradeCommand } from '../../cluster/stored-runs/command-line.ts';
 import type { RunNodes } from '../../cluster/stored-runs/member.ts';
-import { queueTypeFor, type RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import {
   findMirroringPolicies,
   lackWarnings,
@@ -19,6 +19,7 @@ import {
 } from '../../definitions/mirroring-policies.ts';
 import { counted } from '../../format/prose.ts';
 import { duration } from '../../format/time-text.ts';
+import { queueTypeFor } from '../../run-options/conversion.ts';
 import type { MigrationRunOptions, MigrationRunPlan } from '../../runs/migration/options.ts';
 import { unknownVhosts, withChoices } from '../../runs/migration/plan/choices.ts';
 import { parseMigration, readMigrations } from '../../runs/migration/plan/record.ts';

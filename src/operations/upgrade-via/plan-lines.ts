@@ -9,7 +9,7 @@ import { counted } from '../../format/prose.ts';
 import { duration } from '../../format/time-text.ts';
 import { isErlangPackage } from '../../machines/packages/erlang-packages.ts';
 import type { PackageChange } from '../../machines/packages/package-manager.ts';
-import { highDeliveryLimit } from '../../queues/quorum/settings.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import type { Speed } from '../../runs/migration/plan/speed.ts';
 import { type MigrationStep, stepTitle, type WayStep } from '../../runs/records/way.ts';
 import { joinFirst } from '../../text/first-few.ts';

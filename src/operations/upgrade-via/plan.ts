@@ -66,7 +66,7 @@ export async function planWay(
   const ahead = settingsForMigration(options.put);
   const intoFour = hops.find(({ from, to }) => losesFeature(from, to, 'mirrored_queues'));
   const measured =
-    options.measure && intoFour && (await planMigration(cluster, { mirrored: true }, { measure: { signal } }));
+    options.measure && intoFour ? await planMigration(cluster, { mirrored: true }, { measure: { signal } }) : undefined;
   const speed = measured?.speed;
   const mirroring = await planMirroredQueues(cluster, runNodes, options, intoFour?.from, { ahead, speed });
   const flagsFirst = flagsStep(today, hops[0], options);

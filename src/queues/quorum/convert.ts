@@ -3,6 +3,7 @@ import type { Consumer } from '../../api/connections.ts';
 import { printJson } from '../../api/json.ts';
 import type { Policy, PolicyKind } from '../../api/policies.ts';
 import type { Queue } from '../../api/queues.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { planLaterQueues } from './later-queues.ts';
 import {
@@ -23,7 +24,6 @@ import {
   type ConversionTarget,
   convertSettings,
   foreignKeys,
-  highDeliveryLimit,
   mergeDefinitions,
   type Settings,
 } from './settings.ts';

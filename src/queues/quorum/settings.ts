@@ -22,12 +22,6 @@ export interface Change {
 /** The features that block a conversion unless the user gives them up. */
 export const droppableFeatures = ['max-priority', 'message-ttl', 'expires', 'overflow', 'federation'] as const;
 
-/**
- * Stands for no delivery limit. 3.13 refuses -1 in a policy, some later versions then rewrite the queue's settings every
- * few seconds, and NServiceBus accepts only this number.
- */
-export const highDeliveryLimit = 100_000;
-
 export interface ConversionTarget {
   /** The RabbitMQ version that runs the quorum queues. */
   readonly version: string;

@@ -3,11 +3,12 @@ import type { Queue } from '../../api/queues.ts';
 import { isFound } from '../../api/refusals.ts';
 import { expectObject } from '../../api/shapes.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { commandToType } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { typeOfQueue } from '../quorum/convert.ts';
 import { exactPatterns } from '../quorum/policies.ts';
-import { highDeliveryLimit, type Settings } from '../quorum/settings.ts';
+import type { Settings } from '../quorum/settings.ts';
 import { policyDefinitionOf, readVhostPolicies } from './policy.ts';
 
 export interface DeliveryLimit {

@@ -1,4 +1,5 @@
-import { type RunOptions, splitQueueTypes } from '../../cluster/stored-runs/run-options.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { splitQueueTypes } from '../../run-options/conversion.ts';
 import { type OperationFlags, runOptionsOf } from '../options/operation-flags.ts';
 import type { Plan } from '../records/plan.ts';
 import type { Speed } from './plan/speed.ts';

@@ -1,7 +1,8 @@
 import { commandOf, type RunKind } from '../../cluster/stored-runs/run-kind.ts';
 import { UsageError } from '../../errors.ts';
+import { type Action, isNewRun, parseAction } from '../../run-options/actions.ts';
 import { commandToType } from '../../text/advice.ts';
-import { type Action, actions, checkOptions, type HasStates, type OperationFlags } from './operation-flags.ts';
+import { checkOptions, type HasStates, type OperationFlags } from './operation-flags.ts';
 
 /** Parsed arguments of a node operation: `NODE`, `plan NODE`, `status`, `history RUN` … */
 export interface NodeArguments {
@@ -28,17 +29,11 @@ interface TakesNodes {
 /** Parses the command-line arguments. Throws UsageError. */
 export function parseNodeArguments(spec: TakesNodes, words: readonly string[]): NodeArguments {
   const { least, most } = spec.nodeArguments;
-  const [first = '', ...rest] = words;
-  // A node named like a subcommand needs its full name: rabbit@plan.
-  const action = actions.find((known) => known === first);
-  const nodes = action === undefined ? words : action === 'plan' || action === 'run' ? rest : [];
-  const surplus = action === undefined || nodes === rest ? nodes.slice(most) : rest.slice(action === 'history' ? 1 : 0);
-  if (surplus.length > 0) throw new UsageError(`too many arguments: ${surplus.join(' ')}`, { hint: usage(spec) });
-  const asksForRun = action === undefined || action === 'plan' || action === 'run';
-  if (asksForRun && nodes.length < least) {
+  const { action, names: nodes, run } = parseAction(words, most, usage(spec));
+  if (isNewRun(action) && nodes.length < least) {
     throw new UsageError(least === 1 ? 'missing node name' : 'missing node names', { hint: usage(spec) });
   }
-  return { action: action ?? 'run', nodes, run: action === 'history' ? rest[0] : undefined };
+  return { action, nodes, run };
 }
 
 function usage({ kind, nodeArguments: { example } }: TakesNodes): string {

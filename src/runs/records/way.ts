@@ -1,6 +1,7 @@
 import type { PolicyKind } from '../../api/policies.ts';
-import type { ConversionChoices, Override } from '../../cluster/stored-runs/run-options.ts';
+import type { Override } from '../../cluster/stored-runs/run-options.ts';
 import { counted } from '../../format/prose.ts';
+import type { ConversionChoices } from '../../run-options/conversion.ts';
 
 /** The confirmed work of an upgrade in several hops. It holds no progress: the cluster shows that. */
 export interface Way {

@@ -1,7 +1,8 @@
 // A hook or a custom command may hold a token, and every policymaker can read the plan that the cluster stores.
 
 import { createHash } from 'node:crypto';
-import type { Hook, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import type { Hook } from '../../run-options/shared.ts';
 import type { Plan } from './plan.ts';
 
 /** The version of a stored plan that has `withheld`. An older rabbitctl would run its empty programs. */

@@ -3,8 +3,8 @@ import { viewFrom } from '../../checks/facts/views.ts';
 import { isReplaced, type NodeProgress } from '../../checks/survey/survey.ts';
 import type { Member } from '../../cluster/stored-runs/member.ts';
 import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
-import type { Hook } from '../../cluster/stored-runs/run-options.ts';
 import { CheckFailed, CliError } from '../../errors.ts';
+import type { Hook } from '../../run-options/shared.ts';
 import type { Engine } from '../engine/engine.ts';
 import { hasReachedPhase, inspectNode, type NodeFacts } from '../engine/node-facts.ts';
 import {

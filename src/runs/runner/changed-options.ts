@@ -1,12 +1,14 @@
 import { withoutQueues } from '../../checks/survey/baseline.ts';
 import type { Override, RunOptions } from '../../cluster/stored-runs/run-options.ts';
+import { definedFields } from '../../run-options/declare.ts';
+import { switchHookOf } from '../../run-options/queues.ts';
 import { lines } from '../../text/advice.ts';
 import { andMore } from '../../text/first-few.ts';
 import { objectKey } from '../../text/object-key.ts';
 import type { Consent } from '../engine/consent.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { OperationSpec } from '../engine/operation-spec.ts';
-import { definedFields, type OperationFlags, overridesOf, switchHookOf } from '../options/operation-flags.ts';
+import { type OperationFlags, overridesOf } from '../options/operation-flags.ts';
 import type { RunEvent } from '../records/event.ts';
 import { changeRecordedPlan } from '../records/journal.ts';
 import type { Plan } from '../records/plan.ts';
@@ -29,7 +31,7 @@ export const changedOptionsOf = (flags: OperationFlags & Programs, takeOver: boo
   timeouts: flags['state-timeout'] ?? {},
   overrides: overridesOf(flags),
   accepts: flags.accept === true,
-  ...switchHookOf(flags),
+  ...definedFields({ hookSwitch: switchHookOf(flags['hook-switch']) }),
   ...(takeOver && { programs: definedFields(Object.fromEntries(programOptions.map((name) => [name, flags[name]]))) }),
 });
 

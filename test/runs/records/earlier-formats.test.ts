@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { defaultOptions } from '../../../src/cluster/stored-runs/run-options.ts';
+import { defaultOptions } from '../../../src/run-options/shared.ts';
 import { migrationOptions } from '../../../src/operations/upgrade-via/part-options.ts';
 import { policyChanges } from '../../../src/operations/upgrade-via/remains.ts';
 import { jobName } from '../../../src/runs/engine/job.ts';

@@ -3,13 +3,13 @@
 import { joinNames, queueSubjects } from '../../../checks/finding.ts';
 import type { Verdict } from '../../../checks/preflight/verdict.ts';
 import { joinQueues } from '../../../checks/queue-list.ts';
-import { type ConversionChoices, vhostOfQueueType } from '../../../cluster/stored-runs/run-options.ts';
 import { reasonOfLease, reasonToStay } from '../../../queues/quorum/convert.ts';
 import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
 import { atLeastOncePrice, isAtLeastOnce } from '../../../queues/quorum/settings.ts';
 import { deadLetterRoute } from '../../../queues/rules/policy.ts';
 import { lengthLimitsOf, refusesExcess } from '../../../queues/rules/room.ts';
 import { reachedQueues } from '../../../queues/rules/routes.ts';
+import { type ConversionChoices, vhostOfQueueType } from '../../../run-options/conversion.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { about, inVhost } from '../../vhosts/findings.ts';
 import type { MigrationSurvey, VhostSurvey } from './survey.ts';

@@ -3,8 +3,9 @@ import { withSettingsFile } from '../../../checks/preflight/advised-settings.ts'
 import { type PrefetchWays, withPrefetchWays } from '../../../checks/preflight/global-prefetch.ts';
 import { toVerdicts, type Verdict } from '../../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../../cluster/cluster.ts';
-import { type Override, splitQueueTypes } from '../../../cluster/stored-runs/run-options.ts';
+import type { Override } from '../../../cluster/stored-runs/run-options.ts';
 import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.ts';
+import { splitQueueTypes } from '../../../run-options/conversion.ts';
 import { commandToType, optionToAdd } from '../../../text/advice.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { amqp10Blockers } from '../../steps/moved-messages.ts';

@@ -6,7 +6,7 @@ import type { ManagementApi } from '../../../api/management-api.ts';
 import { asRecord } from '../../../api/shapes.ts';
 import { joinNames } from '../../../checks/finding.ts';
 import type { RunFinding } from '../../../checks/preflight/verdict.ts';
-import { highDeliveryLimit } from '../../../queues/quorum/settings.ts';
+import { highDeliveryLimit } from '../../../run-options/conversion.ts';
 import { compareVersions } from '../../../versions/capabilities.ts';
 import { nServiceBus } from '../../../versions/nservicebus.ts';
 import { about } from '../../vhosts/findings.ts';

@@ -1,8 +1,6 @@
 import type { Queue } from '../../../api/queues.ts';
 import type { Binding } from '../../../api/topology.ts';
 import { requestsAtOnce } from '../../../async/side-by-side.ts';
-import { flagsOf } from '../../../cluster/stored-runs/command-line.ts';
-import { queueTypeFor, splitQueueTypes } from '../../../cluster/stored-runs/run-options.ts';
 import { isDeclarable } from '../../../definitions/own-objects.ts';
 import { quorumCountLagMs } from '../../../queues/message-counts.ts';
 import {
@@ -18,7 +16,12 @@ import {
   type DefaultQueueType,
   defaultQueueTypeToSet,
 } from '../../../queues/quorum/redeclaration.ts';
-import { highDeliveryLimit } from '../../../queues/quorum/settings.ts';
+import {
+  conversionAsFlags,
+  highDeliveryLimit,
+  queueTypeFor,
+  splitQueueTypes,
+} from '../../../run-options/conversion.ts';
 import { commandToType } from '../../../text/advice.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { keptQueues } from './kept-queues.ts';
@@ -67,18 +70,16 @@ export function migrationCommandLine(
   }: Selection,
   { measure = false } = {},
 ): string {
-  const flags = flagsOf({
-    vhost,
-    pattern,
-    policy,
-    keepClassic,
+  const flags = {
+    vhost: vhost || undefined,
+    pattern: pattern || undefined,
+    policy: policy || undefined,
+    'keep-classic': keepClassic || undefined,
     into,
-    skipFederation,
-    drop,
-    ...splitQueueTypes(defaultQueueType),
-    deliveryLimit,
-    deadLetterStrategy,
-  });
+    'skip-federation': skipFederation,
+    drop: drop?.join() || undefined,
+    ...conversionAsFlags({ ...splitQueueTypes(defaultQueueType), deliveryLimit, deadLetterStrategy }),
+  };
   return vhost === undefined || measure
     ? commandToType('migrate-queues plan', [], { ...flags, measure })
     : commandToType('migrate-queues run', [], flags);

@@ -1,0 +1,79 @@
+import { resolve } from 'node:path';
+import { combined, definedFields, setByOperation } from './declare.ts';
+import { anyText, limit, onOff, program, seconds } from './flag-kinds.ts';
+import { type Hook, hookJson } from './shared.ts';
+
+// The options of the operations on queues and virtual hosts.
+
+export const moveMessagesOptions = {
+  /** `to` is absent with --to-origin. */
+  move: combined({
+    flags: {
+      to: anyText('the target queue, which must exist'),
+      'to-origin': onOff('return each message to the queue in which it died or failed; needs AMQP'),
+      limit: limit('move at most this many messages from the head of the queue'),
+    },
+    store: ({ vhost = '/', to, limit }, [source = '']) => ({ vhost, source, ...definedFields({ to, limit }) }),
+    json: { vhost: 'text', source: 'text', to: 'text', limit: 'integer' },
+  }),
+};
+
+export const moveVhostOptions = {
+  /** `from` and `to` are names in the config file. A source without an entry is `SOURCE`. */
+  vhostMove: combined({
+    flags: {
+      to: anyText('the target: the name of a cluster in the config file', { helpValue: 'CLUSTER' }),
+      'definitions-only': onOff(
+        'for a rehearsal: copy the definitions, and leave the messages and clients where they are',
+      ),
+      'max-outage': seconds('abort after this much downtime; returning the messages then adds to the downtime', {
+        least: 1,
+      }),
+    },
+    store: ({ vhost = '/', to = '', 'definitions-only': only, 'max-outage': maxOutage }, [from = 'SOURCE']) => ({
+      vhost,
+      from,
+      to,
+      ...definedFields({ definitionsOnly: only || undefined, maxOutage }),
+    }),
+    json: { vhost: 'text', from: 'text', to: 'text', definitionsOnly: 'boolean', maxOutage: 'number' },
+  }),
+  hookSwitch: combined({
+    flags: {
+      'hook-switch': program(
+        'program that points the applications at the target, which is still closed; VHOST, FROM and TO are set. With resume, it replaces the stored one',
+      ),
+    },
+    store: (given) => switchHookOf(given['hook-switch']),
+    json: hookJson,
+  }),
+};
+
+/** Its path is absolute, because a resume may run in another directory. */
+export function switchHookOf([path, ...words]: readonly string[] = []): Hook | undefined {
+  return path ? { argv: [path.includes('/') ? resolve(path) : path, ...words], where: 'local' } : undefined;
+}
+
+/** The command line of a run on a sharded queue. */
+export interface ShardingOptions {
+  readonly vhost: string;
+  readonly name: string;
+  /** --if-exists or --if-not-exists. */
+  readonly conditional: boolean;
+  /** The remaining fields are for a declaration. */
+  readonly shards?: number;
+  /** JSON text, which keeps the types of numbers in the journal. */
+  readonly queueArguments?: string;
+  readonly exchangeArguments?: string;
+}
+
+export const shardedQueueOptions = {
+  sharding: setByOperation<ShardingOptions>({
+    vhost: 'text',
+    name: 'text',
+    queueArguments: 'text',
+    exchangeArguments: 'text',
+    conditional: 'boolean',
+    shards: 'integer',
+  }),
+};
