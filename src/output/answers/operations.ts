@@ -1,3 +1,6 @@
+import { isNewRun, splitAction } from '../../run-options/actions.ts';
+import { optionTables } from '../../run-options/tables.ts';
+import { optionsShape } from '../shapes/run-options.ts';
 import {
   type Answers,
   boolean,
@@ -13,7 +16,6 @@ import {
   objects,
   optionalText,
   orElse,
-  prepared,
   rows,
   type Shape,
   single,
@@ -108,43 +110,11 @@ const conversion = object({
   vhost_queue_types: texts,
 });
 
-const options = object({
-  ...each(text, 'kind target erlang packages backup_dir feature_flags cluster_name definitions'),
-  ...each(text, 'admin admin_password_file guest guest_password_file'),
-  install: boolean,
-  install_version: text,
-  ram: boolean,
-  ...each(texts, 'nodes restores overrides'),
-  ...each(number, 'canary soak parallel_stage'),
-  ...each(boolean, 'hold cold_backup with_secrets sync_mirrors sync_cookie with_replicas khepri trial'),
-  ...each(object({ argv: texts, where: text }), 'hook_before hook_after hook_switch'),
-  ...each(boolean, 'drain_queues keep_connections by_engine omit_links'),
-  via: prepared(texts, (via) => (via === 'auto' ? [via] : via)),
-  ...each(boolean, 'migrate_queues measure details'),
-  conversion,
-  keep_classic: text,
-  hook_stopped: object({ argv: texts, where: text }),
-  reboot: boolean,
-  if_needed: boolean,
-  put: text,
-  timeouts: mapOf(number),
-  move: object({ ...each(text, 'vhost source to'), limit: integer }),
-  vhost_move: object({ ...each(text, 'vhost from to'), definitions_only: boolean, max_outage: number }),
-  sharding: object({
-    ...each(text, 'vhost name queue_arguments exchange_arguments'),
-    conditional: boolean,
-    shards: integer,
-  }),
-  repair: object({ ...each(text, 'cause remedy message'), evidence: texts, in_place: boolean }),
-  gone: texts,
-  commands: object({ ...each(texts, 'install stop start version stage'), where: text }),
-});
-
-export const planAnswer = single('json', {
+const planFields = {
   version: integer,
   blocked: boolean,
   cluster: text,
-  options,
+  options: optionsShape({}),
   nodes: objects({
     ...each(optionalText, 'name standing from installed candidate instance data_base machine_of'),
     ...each(integer, 'leaders disk_free_limit'),
@@ -200,7 +170,10 @@ export const planAnswer = single('json', {
   }),
   afterwards,
   verdicts: objects(verdict),
-});
+};
+
+/** What the plans of all operations have. `variantsOf` adds the options of one. */
+export const planAnswer = single('json', planFields);
 
 const statusFields = {
   version: integer,
@@ -267,7 +240,6 @@ export const runHistory = single('json', {
 
 const variants = {
   run: { kind: 'run', source: 'json', shape: event },
-  plan: planAnswer,
   status: single('json', statusFields),
   history: rows('json', {
     ...each(optionalText, 'run started kind cluster target outcome reason'),
@@ -276,13 +248,19 @@ const variants = {
   'history RUN': runHistory,
 } satisfies Variants['variants'];
 
+const variantsOf = (command: string) => {
+  const { run, ...others } = variants;
+  const options = optionsShape(optionTables[command] ?? {});
+  return { run, plan: single('json', { ...planFields, options }), ...others };
+};
+
 /** The arguments of every operation begin with the action, if they name one. */
-const wordsOf = ({ args }: CommandInput): readonly unknown[] =>
-  [args.node ?? args.name ?? args.directory ?? [args.action, args.run]].flat();
+const actionOf = ({ args }: CommandInput) =>
+  splitAction([args.node ?? args.name ?? args.directory ?? [args.action, args.run]].flat());
 
 function select(input: CommandInput): string {
-  const [action, run] = wordsOf(input);
-  if (action === 'history') return run === undefined ? action : 'history RUN';
+  const { action, rest } = actionOf(input);
+  if (action === 'history') return rest[0] === undefined ? action : 'history RUN';
   return action === 'plan' || action === 'status' ? action : 'run';
 }
 
@@ -326,25 +304,20 @@ export const brokerState = single('json', { version: integer, ...each(text, 'nod
 
 /** The whole-cluster operations. */
 export const operationAnswers: Answers = {
-  ...each(
-    { variants, select },
-    `rolling-restart restart-node drain-node add-node remove-node replace-node create-cluster
-    repair-node stop-cluster start-cluster restore declare-sharded-queue delete-sharded-queue move-messages
-    move-vhost`,
-  ),
+  ...Object.fromEntries(Object.keys(optionTables).map((name) => [name, { variants: variantsOf(name), select }])),
   'change-queue': {
-    variants: { ...variants, plan: changePlan, status: migrationStatus },
+    variants: { ...variantsOf('change-queue'), plan: changePlan, status: migrationStatus },
     select,
   },
-  'rolling-upgrade': { variants: { ...variants, status: upgradeStatus }, select },
+  'rolling-upgrade': { variants: { ...variantsOf('rolling-upgrade'), status: upgradeStatus }, select },
   backup: {
     variants: {
-      ...variants,
+      ...variantsOf('backup'),
       'run without --cold': takenBackup,
       'plan without --cold': backupPlan,
     },
     select(input) {
-      const usesEngine = input.flags.cold === true || /^(status|resume|abort|history)$/.test(String(wordsOf(input)[0]));
+      const usesEngine = input.flags.cold === true || !isNewRun(actionOf(input).action);
       return usesEngine ? select(input) : `${select(input)} without --cold`;
     },
   },

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { defaultOptions } from '../../../src/run-options/shared.ts';
 import { migrationOptions } from '../../../src/operations/upgrade-via/part-options.ts';
 import { policyChanges } from '../../../src/operations/upgrade-via/remains.ts';
+import { defaultOptions } from '../../../src/run-options/shared.ts';
 import { jobName } from '../../../src/runs/engine/job.ts';
 import { parseMigration } from '../../../src/runs/migration/plan/record.ts';
 import { currentPlan, planMark } from '../../../src/runs/records/earlier-formats.ts';
