@@ -45,11 +45,6 @@ export class Operator {
     return startWith(this.#env, programArgv(argv));
   }
 
-  /** Like `start`, with another build of rabbitctl. */
-  startBuild(build: string | undefined, ...argv: readonly string[]): ChildProcessWithoutNullStreams {
-    return startWith(this.#env, programArgv(argv, build));
-  }
-
   /** Starts a command on a pseudo-terminal. The child's stdin is the keyboard, and its stdout is the screen. */
   onTerminal(...argv: readonly string[]): ChildProcessWithoutNullStreams {
     return this.#inScript(

@@ -106,6 +106,17 @@ it.each([
   expect(found[0]?.done.at(-1)).toBe(lastDone);
 });
 
+// test/hosts/migration/stored-moments.test.ts ends these runs on a real node.
+it.each([
+  ['migrate-queues', undefined, 12],
+  ['change-queue', 'change-queue', 1],
+])('reads the record of %s between the deletion of a queue and its declaration', async (file, command, queues) => {
+  const { states } = JSON.parse(readFileSync(storedPath(`migrations/${file}.json`), 'utf8'));
+  const api = fakeApi({ 'GET global-parameters': states['the gap'].definitions.global_parameters });
+  const [found] = await readMigrations({ api, members: async () => [{ name: 'rabbit@mq1' }] } as unknown as Cluster);
+  expect([found?.command, found?.queues.length, found?.done.at(-1)]).toEqual([command, queues, 'move-out']);
+});
+
 // These are the records of the migration `replace`, and a made-up move, in the format of version 2.
 it('reads packed records', async () => {
   const parameters: { name: string }[] = JSON.parse(textOf('../packed-records/global-parameters.json'));

@@ -110,14 +110,10 @@ export class Scene {
   /** Runs an action of `command`. `elsewhere` uses the other machine and administrator. A kill gives code 137. */
   async migrate(
     argv: readonly string[],
-    {
-      afterWrite,
-      elsewhere = false,
-      build,
-    }: { afterWrite?: AfterWrite | undefined; elsewhere?: boolean; build?: string } = {},
+    { afterWrite, elsewhere = false }: { afterWrite?: AfterWrite | undefined; elsewhere?: boolean } = {},
   ) {
     const options = this.#hasSsh && !elsewhere ? ['--yes'] : ['--api-only', '--yes'];
-    const child = (this.#operators[Number(elsewhere)] as Operator).startBuild(build, this.command, ...argv, ...options);
+    const child = (this.#operators[Number(elsewhere)] as Operator).start(this.command, ...argv, ...options);
     [this.#child, this.#afterWrite] = [child, afterWrite];
     const [stdout, stderr, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     return { code: (code ?? 137) as number, stdout, output: stdout + stderr };

@@ -14,14 +14,7 @@ export function describeStoredMigrations(lab: () => Lab): void {
       new URL(`../../fixtures/written-by-0.1.0/migrations/${stage}.json`, import.meta.url),
       'utf8',
     );
-    const { definitions, messages } = JSON.parse(text.replaceAll('rabbit@m1', scene.host.node));
-    // The parameters include the connection limit, which would keep the publisher out.
-    await scene.ask('POST', 'definitions', { ...definitions, parameters: [] });
-    await scene.client(async (channel) => {
-      for (const [queue, count] of Object.entries<number>(messages))
-        for (const body of numbers(count)) channel.sendToQueue(queue, Buffer.from(body), { persistent: true });
-    });
-    await scene.ask('POST', 'definitions', { parameters: definitions.parameters });
+    await restoreMigration(scene, JSON.parse(text.replaceAll('rabbit@m1', scene.host.node)));
     if (stage !== 'beside') await scene.in('DELETE', `permissions/V/${scene.app}`);
 
     const { code, output } = await scene.migrate(
@@ -37,4 +30,20 @@ export function describeStoredMigrations(lab: () => Lab): void {
     ]);
     expect(JSON.stringify(await scene.ask('GET', 'definitions'))).not.toMatch(/rabbitctl[-_]migrat/);
   });
+}
+
+/** A virtual host in the middle of a migration, and how many messages its queues had. */
+export interface StoredMigration {
+  readonly definitions: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
+  readonly messages: Readonly<Record<string, number>>;
+}
+
+export async function restoreMigration(scene: Scene, { definitions, messages }: StoredMigration): Promise<void> {
+  // The parameters include the connection limit, which would keep the publisher out.
+  await scene.ask('POST', 'definitions', { ...definitions, parameters: [] });
+  await scene.client(async (channel) => {
+    for (const [queue, count] of Object.entries(messages))
+      for (const body of numbers(count)) channel.sendToQueue(queue, Buffer.from(body), { persistent: true });
+  });
+  await scene.ask('POST', 'definitions', { parameters: definitions.parameters });
 }
