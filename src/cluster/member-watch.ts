@@ -93,7 +93,10 @@ export class MemberWatch {
       // With -n, the request may have waited for an identity check that began much earlier.
       const sight = await Promise.race([this.#look(node).whole, pause(silence)]);
       if (sight?.awaited.length) throw new WaitsForPeer(node, sight);
-      throw new TimedOut(error.message, { hint: `A node may hang. ${healthAdvice()}`, cause: error });
+      const suspect = sight?.missing.length
+        ? `${sight.missing.join(', ')} does not answer its peers.`
+        : 'A node may hang.';
+      throw new TimedOut(error.message, { hint: `${suspect} ${healthAdvice()}`, cause: error });
     }
   }
 

@@ -13,6 +13,8 @@ export default class QuorumStatus extends BaseCommand<typeof QuorumStatus> {
   static override readonly tool = 'rabbitmq-queues';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override repeatable = true;
+  /** The broker can wait without end for a replica on a frozen node. */
+  static override timeout = 60;
   static override readonly formatter = 'pretty_table';
   static override args = { queue: text('name of the quorum queue') };
   static override flags = { vhost };
