@@ -67,8 +67,9 @@ withLab('trixie', 'what a stop deletes', (lab) => {
   });
 
   test('messages that pass through do not block, and a late backlog pauses the run', async () => {
-    const [channel, node] = [await channelOn(1), host(1).node];
-    await channel.assertQueue('passing', { durable: false });
+    // The queue is on the node, and its clients stay connected to another.
+    const [channel, node] = [await channelOn(0), host(1).node];
+    await (await channelOn(1)).assertQueue('passing', { durable: false });
     await channel.consume('passing', (message) => setTimeout(() => message && isOpen && channel.ack(message), 300));
     let isOpen = true;
     channel.on('close', () => (isOpen = false));
