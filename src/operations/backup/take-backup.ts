@@ -48,7 +48,7 @@ export async function takeBackup(console: RunConsole, options: RunOptions, json:
   const manifest = await take().catch((error: unknown) => removeFailedBackup(directory, isNew, error));
   for (const warning of folderVerdicts(options)) console.print(`Warning: ${messageOf(warning)}\n`);
   // Only a cold backup records replicas.
-  const nodes = manifest.nodes.map(({ replicas, replicaFolders, ...node }) => node);
+  const nodes = manifest.nodes.map(({ replicas, replicaFolders, isWhole, ...node }) => node);
   if (json)
     console.printJson<typeof takenBackup>(asReport({ version: 1, directory, manifest: { ...manifest, nodes } }));
   else console.print(`${backupText(directory, manifest)}${await leftOutText(cluster, directory, manifest)}\n`);

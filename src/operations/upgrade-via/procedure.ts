@@ -103,6 +103,7 @@ const asPause =
 
 async function isDone(engine: Engine, step: WayStep, number: number): Promise<boolean> {
   const { run, cluster, clock, signal, plan, emit } = engine;
+  if (plan.finishedSteps?.includes(number)) return true;
   let done = false;
   const ask = async () => {
     const lowest = await lowestVersion(cluster);

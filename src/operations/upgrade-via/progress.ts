@@ -61,7 +61,7 @@ export async function isStepDone(
         ({ name = '', state }) => state === 'enabled' || !step.flags.includes(name),
       );
     case 'restart':
-      return step.isDone ?? isPartFinished(cluster, part);
+      return isPartFinished(cluster, part);
     case 'shovel-plugin':
       return (await listNodes(api, ['name', 'applications'])).every(({ applications = [] }) =>
         applications.some(({ name }) => name === 'rabbitmq_shovel'),

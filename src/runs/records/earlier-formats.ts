@@ -21,24 +21,23 @@ export function currentPlan(plan: StoredPlan, directory?: string): Plan {
   const renamed = (names: readonly string[]) => names.flatMap((name) => currentOverride(name, plan));
   const hasOtherJobs =
     !jobsByNode && [...members, ...nodes.map(({ name }) => name)].some((name) => !/^rabbit@/.test(name));
+  const finishedSteps = (way?.steps ?? [])
+    .map((_, index) => index + 1)
+    .filter((number) => directory && existsSync(join(directory, `restarted-in-step-${number}`)));
   return {
     ...plan,
+    ...(finishedSteps.length > 0 && { finishedSteps }),
     options: { ...options, overrides: renamed(options.overrides) },
     ...(hasOtherJobs && { jobsNamedAfter: 'rabbit' }),
     ...(options.restores?.includes('data') && { offline: true }),
     ...(way && {
-      way: {
-        steps: way.steps.map((step, index) => currentStep(step, index + 1, directory)),
-        overrides: renamed(way.overrides),
-      },
+      way: { steps: way.steps.map(currentStep), overrides: renamed(way.overrides) },
     }),
   };
 }
 
-function currentStep(step: WayStep, number: number, directory: string | undefined): WayStep {
+function currentStep(step: WayStep): WayStep {
   switch (step.state) {
-    case 'restart':
-      return directory && existsSync(join(directory, `restarted-in-step-${number}`)) ? { ...step, isDone: true } : step;
     case 'relaxed-check':
       return { ...step, files: step.files ?? [settingFileName(relaxedCheckSetting)] };
     case 'migrate':

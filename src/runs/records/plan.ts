@@ -95,6 +95,8 @@ export interface Plan {
   readonly afterwards?: FaultTolerance;
   /** For an upgrade in several hops. */
   readonly way?: Way;
+  /** The numbers of its steps that are over, although the cluster does not show it. */
+  readonly finishedSteps?: readonly number[];
   /** What an upgrade to 4.x writes to keep the defaults of 3.x. Absent if nothing is needed. */
   readonly keeps?: { readonly policies: readonly AddedPolicy[]; readonly files: readonly AddedFile[] };
   /** With --put: the inode and time of the local file. A hash would let a reader of the plan guess its passwords. */

@@ -46,8 +46,6 @@ export interface Hop extends Step {
 /** A rolling restart that a later step needs. */
 export interface RestartStep extends Step, Pick<Hop, 'put'> {
   readonly state: 'restart';
-  /** It is over, although the cluster has no note of it. */
-  readonly isDone?: true;
 }
 
 export interface PluginStep extends Step {

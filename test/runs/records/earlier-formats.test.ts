@@ -60,11 +60,8 @@ it('an upgrade in several hops keeps its finished restart, and the defaults that
   const { plan } = read({ kind: 'upgrade-via' }, { way }, { 'restarted-in-step-1': '{}' });
   const found = plan.way?.steps ?? [];
   expect(plan.way?.overrides).toEqual(['small-disk']);
-  expect([found[0], found[1], found[5]]).toEqual([
-    { state: 'restart', isDone: true },
-    { state: 'relaxed-check', files: ['90-relaxed_checks_on_redeclaration.conf'] },
-    { state: 'restart' },
-  ]);
+  expect(plan.finishedSteps).toEqual([1]);
+  expect(found[1]).toHaveProperty('files', ['90-relaxed_checks_on_redeclaration.conf']);
   expect(found.slice(2, 4).map((step) => migrationOptions(plan.options, step as MigrationStep).migration)).toEqual([
     { vhost: 'old', mirrored: true, 'default-queue-type': 'quorum', 'delivery-limit': 'default' },
     { vhost: 'new', mirrored: true },
