@@ -97,7 +97,7 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
   });
   const leaving = (text: string) => ({ 'remove-node': text, 'replace-node': text });
   const joining = (text: string) => ({ 'add-node': text, 'create-cluster': text });
-  const unblocked = '"blocked":false';
+  const unblocked = '"blocked": false';
 
   describe('plans with the statistics off', () => {
     beforeAll(() => disableStatistics(first, true));
@@ -111,7 +111,7 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
       'start-cluster': unblocked,
       backup: '/etc/rabbitmq/rabbitmq.conf',
       restore: unblocked,
-      'rebalance-leaders': '"moves":[]',
+      'rebalance-leaders': '"moves": []',
       'declare-sharded-queue': 'every node has the plugin',
       'delete-sharded-queue': 'holds 7 messages and has no consumer',
     });
@@ -158,8 +158,8 @@ withLab('trixie', 'operations with missing or old data', (lab) => {
         'stop-cluster': 'is down already',
         'start-cluster': 'the others can rejoin them',
         backup: 'rabbit@',
-        restore: '"blocked":true',
-        'rebalance-leaders': '"moves":[]',
+        restore: '"blocked": true',
+        'rebalance-leaders': '"moves": []',
         'declare-sharded-queue': 'not checked: the node is down',
         'delete-sharded-queue': 'reports no message count',
       },

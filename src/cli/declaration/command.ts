@@ -80,7 +80,7 @@ export interface CommandSpec {
   readonly retryWaitsFor?: 'ping' | 'check_running';
   /** Its node tool runs until it is stopped: only an explicit --timeout applies, and output must not wait for the end. */
   readonly endless: boolean;
-  /** Waits for the cluster, perhaps for minutes, so it loads all code first. `with` names an option. */
+  /** Waits for the cluster, or takes messages that it must then print, so it loads all code first. `with` names an option. */
   readonly waits: boolean | { readonly with: string };
   /** Keeps connections open for 30 seconds after Ctrl-C, SIGTERM or SIGHUP, for a graceful stop. */
   readonly stopsGracefully: boolean;
