@@ -1,13 +1,15 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
-import { naming, oneOf, optionalVhost, rabbitctlOnly, withAction, withDefault, words } from '../cli/flags/input.ts';
+import { naming, optionalVhost, rabbitctlOnly, withAction, words } from '../cli/flags/input.ts';
 import { overrideFlags, runFlags, timeoutFlag } from '../cli/flags/operations.ts';
+import { optionFlags } from '../cli/flags/run-flags.ts';
 import { settingFlags } from '../cli/flags/settings.ts';
 import { pattern } from '../cli/flags/topology.ts';
 import type { Result } from '../format/result.ts';
 import { changeCommand } from '../operations/change-queue/entry.ts';
 import { changeQueueSpec } from '../operations/change-queue/spec.ts';
 import { parseAction } from '../run-options/actions.ts';
+import { changeQueueOptions } from '../run-options/queues.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { queueArguments } from '../versions/refusals/accepted-keys.ts';
 
@@ -29,7 +31,7 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
   static override flags = {
     vhost: optionalVhost,
     ...settingFlags('argument', 'x-max-length', [...queueArguments.keys()]),
-    'queue-type': rabbitctlOnly(withDefault(oneOf('new type', ['classic', 'quorum'], 'classic'), undefined)),
+    ...optionFlags(changeQueueOptions),
     pattern: rabbitctlOnly({ ...pattern, description: 'change all queues whose names match this regular expression' }),
     ...runFlags,
     ...timeoutFlag(changeQueueSpec),

@@ -1,6 +1,5 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
-import { parsedOption, takes } from '../cli/flags/input.ts';
-import { someOf } from '../cli/flags/queues.ts';
+import { parsedOption, someOf, takes } from '../cli/flags/input.ts';
 import { UsageError } from '../errors.ts';
 import type { Result } from '../format/result.ts';
 import { plainVersion } from '../text/quantities.ts';

@@ -1,15 +1,15 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
-import { oneOf, option, vhost, withDefault } from '../cli/flags/input.ts';
+import { vhost } from '../cli/flags/input.ts';
 import { overrideFlags, runFlags, shardedQueueArguments, timeoutFlag } from '../cli/flags/operations.ts';
 import { optionFlags } from '../cli/flags/run-flags.ts';
 import { ifNotExists } from '../cli/flags/scripts.ts';
-import { checkNewName, count, jsonOption } from '../cli/flags/topology.ts';
+import { checkNewName } from '../cli/flags/topology.ts';
 import type { Result } from '../format/result.ts';
 import { declareShardedQueueSpec } from '../operations/sharded-queue/spec.ts';
 import { shardName } from '../queues/shards.ts';
 import { parseAction } from '../run-options/actions.ts';
-import { shardedQueueOptions } from '../run-options/queues.ts';
+import { declareShardedQueueOptions } from '../run-options/queues.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation, withArguments } from '../runs/runner/dispatch.ts';
 
@@ -28,16 +28,8 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
   static override args = shardedQueueArguments;
   static override flags = {
     vhost,
-    shards: count('number of shards; a higher number than before adds shards', 256),
-    'queue-type': oneOf('type of the shards', ['quorum', 'classic'], 'quorum'),
-    arguments: jsonOption('arguments of each shard, as JSON'),
-    'hash-header': option('choose the shard by this header instead of the routing key'),
-    'hash-property': withDefault(
-      oneOf('choose the shard by this property', ['message_id', 'correlation_id', 'timestamp'], 'message_id'),
-      undefined,
-    ),
+    ...optionFlags(declareShardedQueueOptions),
     ...ifNotExists(),
-    ...optionFlags(shardedQueueOptions),
     ...runFlags,
     ...timeoutFlag(declareShardedQueueSpec),
     ...overrideFlags(declareShardedQueueSpec),

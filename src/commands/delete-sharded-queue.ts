@@ -7,7 +7,7 @@ import { ifExists } from '../cli/flags/scripts.ts';
 import type { Result } from '../format/result.ts';
 import { deleteShardedQueueSpec } from '../operations/sharded-queue/spec.ts';
 import { parseAction } from '../run-options/actions.ts';
-import { shardedQueueOptions } from '../run-options/queues.ts';
+import { deleteShardedQueueOptions } from '../run-options/queues.ts';
 import { checkOptions } from '../runs/options/operation-flags.ts';
 import { operation, withArguments } from '../runs/runner/dispatch.ts';
 
@@ -23,7 +23,7 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
   static override flags = {
     vhost,
     ...ifExists('queue'),
-    ...optionFlags(shardedQueueOptions),
+    ...optionFlags(deleteShardedQueueOptions),
     ...runFlags,
     ...timeoutFlag(deleteShardedQueueSpec),
     ...overrideFlags(deleteShardedQueueSpec),

@@ -8,6 +8,9 @@ import { choice, parsed, repeated } from './flag-kinds.ts';
  */
 export const highDeliveryLimit = 100_000;
 
+/** The features that block a conversion unless the user gives them up. */
+export const droppableFeatures = ['max-priority', 'message-ttl', 'expires', 'overflow', 'federation'] as const;
+
 /** The options of a conversion to quorum queues, alone or within an upgrade. */
 export const conversionOptions = {
   keepClassic: option(

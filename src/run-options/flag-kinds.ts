@@ -1,12 +1,15 @@
+import type { JsonCommandArgument } from '../api/json.ts';
+
 /** A flag as plain data, so that no layer needs oclif to read it. `src/cli/flags/run-flags.ts` builds the real flag. */
 export interface RunFlag<Value = unknown> {
   /** Exists only for `Given`. */
   readonly value?: Value;
-  readonly kind: 'switch' | 'text' | 'version' | 'names' | 'program' | 'count' | 'limit' | 'seconds' | 'choice' | 'own';
+  readonly kind: Kind;
   readonly help: string;
   readonly json: JsonType;
   readonly default?: Value;
   readonly least?: number;
+  readonly most?: number;
   readonly choices?: readonly string[];
   /** Throws UsageError. */
   readonly parse?: (word: string, name: string) => unknown;
@@ -17,6 +20,9 @@ export interface RunFlag<Value = unknown> {
   /** It has an effect only together with one of these flags, and is refused without. */
   readonly belongsTo?: readonly string[];
 }
+
+type Kind =
+  'switch' | 'text' | 'version' | 'names' | 'program' | 'json' | 'count' | 'limit' | 'seconds' | 'choice' | 'own';
 
 export type RunFlags = Readonly<Record<string, RunFlag>>;
 
@@ -55,22 +61,24 @@ export const optionGroups = [
 
 /** Returns the function that declares a flag of one kind by its help text. */
 const ofKind =
-  <Value>(kind: RunFlag['kind'], json: JsonOf<Value> & JsonType) =>
+  <Value>(kind: Kind, json: JsonOf<Value> & JsonType) =>
   (help: string, more: Partial<RunFlag<Value>> = {}): RunFlag<Value> => ({ kind, help, json, ...more });
 
 export const onOff = ofKind<boolean>('switch', 'boolean');
 export const anyText = ofKind<string>('text', 'text');
 export const version = ofKind<string>('version', 'text');
-/** Comma-separated. */
+/** Comma-separated. With `choices`, it takes no other names. */
 export const nameList = ofKind<readonly string[]>('names', 'texts');
 /** A program with its arguments. */
 export const program = ofKind<readonly string[]>('program', 'texts');
-/** A number of nodes or hosts, from 1. */
+/** A number of nodes, hosts or shards, from 1 up to `most`. */
 export const count = ofKind<number>('count', 'number');
 /** A number of messages, from 1. */
 export const limit = ofKind<number>('limit', 'integer');
 /** A duration in whole seconds, from `least` or 0. */
 export const seconds = ofKind<number>('seconds', 'number');
+
+export const anyJson = (help: string): RunFlag<JsonCommandArgument> => ({ kind: 'json', help, json: 'text' });
 
 export const choice = <const Value extends string>(
   help: string,

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
-import { combined, definedFields, setByOperation } from './declare.ts';
-import { anyText, limit, onOff, program, seconds } from './flag-kinds.ts';
+import { parseObjectArgument, printJson } from '../api/json.ts';
+import { combined, definedFields } from './declare.ts';
+import { anyJson, anyText, choice, count, type Given, limit, onOff, program, seconds } from './flag-kinds.ts';
 import { type Hook, hookJson } from './shared.ts';
 
 // The options of the operations on queues and virtual hosts.
@@ -67,13 +68,77 @@ export interface ShardingOptions {
   readonly exchangeArguments?: string;
 }
 
-export const shardedQueueOptions = {
-  sharding: setByOperation<ShardingOptions>({
-    vhost: 'text',
-    name: 'text',
-    queueArguments: 'text',
-    exchangeArguments: 'text',
-    conditional: 'boolean',
-    shards: 'integer',
+const shardingJson = {
+  vhost: 'text',
+  name: 'text',
+  queueArguments: 'text',
+  exchangeArguments: 'text',
+  conditional: 'boolean',
+  shards: 'integer',
+} as const;
+
+/** Many commands have these flags, so `src/cli/flags/` declares them. */
+type SharedShardingFlags = {
+  readonly vhost?: string | undefined;
+  readonly 'if-exists'?: boolean;
+  readonly 'if-not-exists'?: boolean;
+};
+
+const shardedQueue = (given: SharedShardingFlags, [name = '']: readonly string[]): ShardingOptions => ({
+  vhost: given.vhost ?? '/',
+  name,
+  conditional: given['if-exists'] === true || given['if-not-exists'] === true,
+});
+
+export const declareShardedQueueOptions = {
+  sharding: combined({
+    flags: {
+      shards: count('number of shards; a higher number than before adds shards', { most: 256 }),
+      'queue-type': choice('type of the shards', ['quorum', 'classic'], { default: 'quorum' }),
+      arguments: anyJson('arguments of each shard, as JSON'),
+      'hash-header': anyText('choose the shard by this header instead of the routing key'),
+      'hash-property': choice('choose the shard by this property', ['message_id', 'correlation_id', 'timestamp']),
+    },
+    store: (given, names): ShardingOptions => ({
+      ...shardedQueue(given, names),
+      ...definedFields({ shards: given.shards }),
+      queueArguments: printJson({
+        ...(given.arguments && parseObjectArgument(given.arguments, 'arguments')),
+        'x-queue-type': given['queue-type'],
+      }),
+      exchangeArguments: JSON.stringify({
+        'hash-header': given['hash-header'],
+        'hash-property': given['hash-property'],
+      }),
+    }),
+    json: shardingJson,
   }),
+};
+
+export const deleteShardedQueueOptions = { sharding: combined({ flags: {}, store: shardedQueue, json: shardingJson }) };
+
+const changeFlags = { 'queue-type': choice<string>('new type', ['classic', 'quorum']) };
+
+/** Commands that start no run have --pattern, --set and --unset too, so `src/cli/flags/` declares them. */
+export type GivenChange = Given<typeof changeFlags> & {
+  readonly vhost?: string | undefined;
+  readonly pattern?: RegExp | undefined;
+  readonly set?: readonly (readonly [key: string, value: unknown])[];
+  readonly unset?: readonly string[];
+};
+
+export const changeQueueOptions = {
+  /** `set` is JSON text, which keeps large numbers exact. Absent in a run that takes up a change whose lock was removed. */
+  change: {
+    flags: changeFlags,
+    store: (
+      { vhost = '/', pattern, 'queue-type': queueType, set = [], unset = [] }: GivenChange,
+      [name]: readonly string[],
+    ) => ({
+      vhost,
+      ...definedFields({ name, pattern: pattern?.source, queueType }),
+      set: printJson(Object.fromEntries(set)),
+      unset,
+    }),
+  },
 };

@@ -1,7 +1,7 @@
 import { backupOptions, restoreOptions } from './backups.ts';
 import type { AllOf, OptionTable, Stored } from './declare.ts';
 import * as nodes from './nodes.ts';
-import { moveMessagesOptions, moveVhostOptions, shardedQueueOptions } from './queues.ts';
+import * as queues from './queues.ts';
 import { upgradeOptions } from './upgrade.ts';
 
 const tables = {
@@ -18,13 +18,14 @@ const tables = {
   'create-cluster': nodes.createClusterOptions,
   backup: backupOptions,
   restore: restoreOptions,
-  'move-messages': moveMessagesOptions,
-  'move-vhost': moveVhostOptions,
-  'declare-sharded-queue': shardedQueueOptions,
-  'delete-sharded-queue': shardedQueueOptions,
+  'move-messages': queues.moveMessagesOptions,
+  'move-vhost': queues.moveVhostOptions,
+  'declare-sharded-queue': queues.declareShardedQueueOptions,
+  'delete-sharded-queue': queues.deleteShardedQueueOptions,
+  'change-queue': queues.changeQueueOptions,
 };
 
-/** The options of each operation, by the name of its command. A migration stores a selection of queues instead. */
+/** The options of each operation, by the name of its command. Those of `migrate-queues` are in `migration.ts`. */
 export const optionTables: Readonly<Record<string, OptionTable>> = tables;
 
 /** The stored fields of all tables. */

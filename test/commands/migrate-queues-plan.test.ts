@@ -6,12 +6,12 @@ import { toStored } from '../../src/checks/preflight/verdict.ts';
 import plan from '../../src/commands/migrate-queues/plan.ts';
 import { Unavailable } from '../../src/errors.ts';
 import type { RoutingExchange } from '../../src/queues/rules/routes.ts';
+import type { Selection } from '../../src/run-options/migration.ts';
 import { withChoices } from '../../src/runs/migration/plan/choices.ts';
 import { planFromSurvey } from '../../src/runs/migration/plan/migration-plan.ts';
 import { migrationText } from '../../src/runs/migration/plan/report.ts';
 import { measureSpeed, referenceSpeed } from '../../src/runs/migration/plan/speed.ts';
 import { type MigrationSurvey, parseSettings, type VhostSurvey } from '../../src/runs/migration/plan/survey.ts';
-import type { Selection } from '../../src/runs/migration/plan/vhost-plan.ts';
 import { fakeApi, instanceOf } from './fakes.ts';
 
 const orders: Queue = { name: 'orders', durable: true, messages: 10, message_bytes: 1000 };

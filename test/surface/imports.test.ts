@@ -137,7 +137,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   operations: ['runs/', ...belowRuns],
   runs: belowRuns,
   api: ['errors.ts', 'async/items.ts', 'text/nearest.ts', 'async/clock.ts'],
-  'run-options': ['machines/packages/', 'ssh/redact.ts', 'errors.ts'],
+  'run-options': ['api/json.ts', 'machines/packages/', 'ssh/redact.ts', 'errors.ts'],
   output: ['run-options/', 'format/', 'api/json.ts', 'errors.ts'],
   machines: [...ssh, 'format/result.ts', 'errors.ts'],
   ssh: [

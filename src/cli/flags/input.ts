@@ -177,6 +177,21 @@ export function oneOf<const T extends string, const Default extends T | undefine
   return { ...parsed, default: value } as OptionFlag<T | Default>;
 }
 
+/** An option that takes some of `choices`, separated by commas. */
+export const someOf = <T extends string>(description: string, choices: readonly T[]) =>
+  rabbitctlOnly(
+    parsedOption(
+      `${description}, separated by commas: ${choices.join(', ')}`,
+      (words, name): readonly T[] =>
+        words.split(',').map((word) => {
+          const found = choices.find((choice) => choice === word.trim());
+          if (found !== undefined) return found;
+          throw new UsageError(`--${name}: unknown name "${word}"`, { hint: `Valid names: ${choices.join(', ')}.` });
+        }),
+      choices,
+    ),
+  );
+
 /** Marks an option that only rabbitctl has. */
 export const rabbitctlOnly = <F extends Flag>(spec: F): F => ({ ...spec, rabbitctlOnly: true });
 

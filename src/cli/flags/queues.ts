@@ -1,8 +1,5 @@
 import { DataError, UsageError } from '../../errors.ts';
-import { droppableFeatures } from '../../queues/quorum/settings.ts';
-import { conversionOptions, parsePattern } from '../../run-options/conversion.ts';
-import { flag, option, parsedOption, rabbitctlOnly } from './input.ts';
-import { optionFlags } from './run-flags.ts';
+import { option } from './input.ts';
 
 /** `promotable` becomes a voter once it has caught up; `non_voter` never does. */
 const memberships = ['promotable', 'voter', 'non_voter'];
@@ -33,52 +30,6 @@ export const defaultQueueType = option('queue type to use if a client specifies 
 export function checkQueueType(word: string | undefined): void {
   if (word === undefined || ['quorum', 'stream', 'classic'].includes(word)) return;
   throw new DataError(`Default queue type must be one of: quorum, stream, classic. Provided: ${word || 'nothing'}`);
-}
-
-/** An option that takes some of `choices`, separated by commas. */
-export const someOf = <T extends string>(description: string, choices: readonly T[]) =>
-  rabbitctlOnly(
-    parsedOption(
-      `${description}, separated by commas: ${choices.join(', ')}`,
-      (words, name): readonly T[] =>
-        words.split(',').map((word) => {
-          const found = choices.find((choice) => choice === word.trim());
-          if (found !== undefined) return found;
-          throw new UsageError(`--${name}: unknown name "${word}"`, { hint: `Valid names: ${choices.join(', ')}.` });
-        }),
-      choices,
-    ),
-  );
-
-/** The options with which `migrate-queues plan` and `run` select queues. */
-export const selectionFlags = {
-  vhost: rabbitctlOnly(option('only the queues of this virtual host', 'p')),
-  pattern: rabbitctlOnly(parsedOption('only the queues whose names match this regular expression', parsePattern)),
-  policy: rabbitctlOnly(option('only the queues that have this policy or operator policy')),
-  into: rabbitctlOnly(option('move the queues to this new virtual host, instead of converting them in place')),
-  'skip-federation': rabbitctlOnly(flag('with --into: move messages only with finish, which keeps their routing keys')),
-  drop: someOf('features to give up where quorum queues lack them', droppableFeatures),
-  ...optionFlags(conversionOptions),
-};
-
-/** Throws UsageError if --into has no single virtual host to move from. */
-export function checkSelection({
-  vhost,
-  into,
-  'skip-federation': skipsFederation,
-}: {
-  readonly 'skip-federation'?: boolean;
-  readonly vhost: string | undefined;
-  readonly into: string | undefined;
-}): void {
-  if (into === undefined && skipsFederation)
-    throw new UsageError('--skip-federation needs --into: a run in place sets up no federation');
-  if (into === undefined) return;
-  if (vhost === undefined) throw new UsageError('--into needs --vhost, the virtual host that has the queues now');
-  if (into === vhost || into === '')
-    throw new UsageError('--into needs the name of a new virtual host', {
-      hint: 'To convert the queues in place, omit --into.',
-    });
 }
 
 interface SuperStreamInput {

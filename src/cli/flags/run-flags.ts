@@ -14,8 +14,10 @@ import {
   parsePositiveInteger,
   parseWholeDuration,
   repeatedOption,
+  someOf,
   versionOption,
 } from './input.ts';
+import { count, jsonOption } from './topology.ts';
 
 /** Builds the flags of a table of `src/run-options/`. */
 export function optionFlags<Table extends OptionTable>(table: Table): Built<FlagsOf<Table>> {
@@ -32,7 +34,7 @@ type Built<Flags> = {
 };
 
 function build(declared: RunFlag) {
-  const { kind, help, json, least, parse, repeated, ...properties } = declared;
+  const { kind, help, json, least, most, parse, repeated, ...properties } = declared;
   return { ...byKind[kind](declared), ...properties, rabbitctlOnly: true };
 }
 
@@ -40,9 +42,10 @@ const byKind: Readonly<Record<RunFlag['kind'], (declared: RunFlag) => Flag>> = {
   switch: ({ help }) => flag(help),
   text: ({ help }) => option(help),
   version: ({ help }) => versionOption(help),
-  names: ({ help }) => parsedOption(help, parseNames),
+  names: ({ help, choices }) => (choices ? someOf(help, choices) : parsedOption(help, parseNames)),
   program: ({ help }) => commandOption(help),
-  count: ({ help }) => parsedOption(help, atLeast(1, parseInteger)),
+  json: ({ help }) => jsonOption(help),
+  count: ({ help, most }) => (most ? count(help, most) : parsedOption(help, atLeast(1, parseInteger))),
   limit: ({ help }) => parsedOption(help, parsePositiveInteger),
   seconds: ({ help, least = 0 }) => parsedOption(help, atLeast(least, parseWholeDuration)),
   choice: ({ help, choices = [] }) => oneOf(help, choices, undefined),

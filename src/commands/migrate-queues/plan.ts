@@ -1,7 +1,7 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.ts';
 import { httpTo } from '../../cli/declaration/access.ts';
 import { flag, rabbitctlOnly } from '../../cli/flags/input.ts';
-import { checkSelection, selectionFlags } from '../../cli/flags/queues.ts';
+import { checkSelection, selectionFlags } from '../../cli/flags/migration.ts';
 import type { Result } from '../../format/result.ts';
 
 export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesPlan> {

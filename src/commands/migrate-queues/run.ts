@@ -1,8 +1,8 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.ts';
 import { httpTo } from '../../cli/declaration/access.ts';
 import { vhost } from '../../cli/flags/input.ts';
+import { checkSelection, selectionFlags } from '../../cli/flags/migration.ts';
 import { newRunFlags, overrideFlags, timeoutFlag } from '../../cli/flags/operations.ts';
-import { checkSelection, selectionFlags } from '../../cli/flags/queues.ts';
 import type { Result } from '../../format/result.ts';
 import { migrationCommand } from '../../operations/migrate-queues/entry.ts';
 import { migrateQueuesSpec } from '../../operations/migrate-queues/spec.ts';

@@ -8,7 +8,7 @@ import type { Cluster, Node } from '../../cluster/cluster.ts';
 import { DataError } from '../../errors.ts';
 import { typeOfQueue } from '../../queues/quorum/convert.ts';
 import { candidatesFor, withDefaults } from '../../queues/quorum/policies.ts';
-import { droppableFeatures } from '../../queues/quorum/settings.ts';
+import { droppableFeatures } from '../../run-options/conversion.ts';
 import { objectKey } from '../../text/object-key.ts';
 import { findRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
 import { changePolicies, listOf, policiesOf } from '../document.ts';

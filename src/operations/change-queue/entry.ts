@@ -16,7 +16,9 @@ export async function changeCommand(input: Input, words: readonly string[]): Pro
   await reachForAction(changeQueueSpec, action, input);
   const isEnding = action === 'resume' || action === 'abort';
   const orphan = isEnding ? await migrationWithoutLock(cluster, flags.vhost, 'change-queue') : undefined;
-  const adopted = orphan && planOf(cluster, await cluster.members(), runOptionsOf('change-queue', flags), orphan);
+  // The record of the migration says what changes, whatever this command line says.
+  const { change: _, ...withoutChange } = runOptionsOf('change-queue', flags);
+  const adopted = orphan && planOf(cluster, await cluster.members(), withoutChange, orphan);
   const options = () => changeQueueSpec.options(flags, names);
   return operation(changeQueueSpec, withArguments(input, { action, run }), options, { adopted });
 }

@@ -3,6 +3,7 @@ import type { Queue } from '../../api/queues.ts';
 import type { Verdict } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunNodes } from '../../cluster/stored-runs/member.ts';
+import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { CheckFailed, DataError } from '../../errors.ts';
 import type { changePlan } from '../../output/answers/operations.ts';
 import { asReport, type Report } from '../../output/report.ts';
@@ -12,6 +13,7 @@ import type { Settings } from '../../queues/quorum/settings.ts';
 import { policyDefinitionOf } from '../../queues/rules/policy.ts';
 import type { PlanResult } from '../../runs/engine/procedure.ts';
 import { waysToCount } from '../../runs/migration/direct-counts.ts';
+import type { MigrationRunPlan } from '../../runs/migration/options.ts';
 import { keptQueues } from '../../runs/migration/plan/kept-queues.ts';
 import { isTemporary, type Migration, parseMigration, readMigrations } from '../../runs/migration/plan/record.ts';
 import { measureRoundTrip, referenceSpeed, totalOf } from '../../runs/migration/plan/speed.ts';
@@ -25,15 +27,15 @@ import { planOutline } from '../../runs/progress/plan-json.ts';
 import { commandToType } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { changeVerdicts, refusalOf } from './checks.ts';
-import type { Change, ChangePlan, ChangeRunOptions } from './options.ts';
+import type { Change } from './options.ts';
 import { changeLines } from './texts.ts';
 
 /** Only reads. Throws DataError if no queue is selected, and CheckFailed if the virtual host has an open migration. */
 export async function planChange(
   cluster: Cluster,
   { members }: RunNodes,
-  options: ChangeRunOptions,
-): Promise<PlanResult<ChangePlan>> {
+  options: RunOptions,
+): Promise<PlanResult<MigrationRunPlan>> {
   const { change } = options;
   if (change === undefined) throw new CheckFailed('no change was given');
   const open = (await readMigrations(cluster)).find(({ vhost, into }) => [vhost, into].includes(change.vhost));
@@ -72,7 +74,7 @@ export async function planChange(
 }
 
 /** Returns the answer of `plan`. The stored plan has its work as JSON text. */
-export function changeJson(plan: ChangePlan, verdicts: readonly Verdict[]): Report<typeof changePlan> {
+export function changeJson(plan: MigrationRunPlan, verdicts: readonly Verdict[]): Report<typeof changePlan> {
   const { vhost, predictedSeconds, queues } = parseMigration(plan.task);
   const changed = queues.filter(({ outcome }) => outcome !== 'stays');
   return asReport({

@@ -2,14 +2,15 @@ import { allowing } from '../../cluster/stored-runs/run-options.ts';
 import { inPlaceStates } from '../../cluster/stored-runs/state-name.ts';
 import type { OperationSpec } from '../../runs/engine/operation-spec.ts';
 import { clusterLock } from '../../runs/lock/lock-kind.ts';
+import type { MigrationRunPlan } from '../../runs/migration/options.ts';
 import { migrateQueues } from '../../runs/migration/procedure.ts';
 import { openAllMembers } from '../../runs/reach/open-run-nodes.ts';
-import { type ChangeFlags, type ChangePlan, changeOptionsOf } from './options.ts';
+import { type ChangeFlags, changeOptionsOf } from './options.ts';
 import { changeJson, planChange } from './plan.ts';
 import { changeTexts } from './texts.ts';
 
 /** A change is a migration in place whose plan gives each queue another target. */
-export const changeQueueSpec: OperationSpec<ChangePlan, ChangeFlags> = {
+export const changeQueueSpec: OperationSpec<MigrationRunPlan, ChangeFlags> = {
   kind: 'change-queue',
   options: changeOptionsOf,
   states: [...inPlaceStates, 'watch-clients', 'release'],

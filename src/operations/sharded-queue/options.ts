@@ -1,8 +1,8 @@
-import { type JsonCommandArgument, parseObjectArgument, printJson } from '../../api/json.ts';
+import { parseObjectArgument } from '../../api/json.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { UsageError } from '../../errors.ts';
-import type { ShardingOptions } from '../../run-options/queues.ts';
-import { type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
+import type { declareShardedQueueOptions } from '../../run-options/queues.ts';
+import { type FlagsFor, type OperationFlags, runOptionsOf } from '../../runs/options/operation-flags.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { commandToType } from '../../text/advice.ts';
 
@@ -33,39 +33,12 @@ export interface ShardBinding {
   readonly weight: string;
 }
 
-/** Each of the two commands has a subset. */
-export interface ShardingFlags extends OperationFlags {
-  readonly vhost: string;
-  readonly shards?: number | undefined;
-  readonly 'queue-type'?: string;
-  readonly arguments?: JsonCommandArgument | undefined;
-  readonly 'hash-header'?: string | undefined;
-  readonly 'hash-property'?: string | undefined;
-  readonly 'if-exists'?: boolean;
-  readonly 'if-not-exists'?: boolean;
-}
+export type DeclarationFlags = FlagsFor<typeof declareShardedQueueOptions> & { readonly vhost: string };
 
 /** Throws UsageError. */
-export function declarationOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): RunOptions {
-  const sharding = { ...selection(name, flags), ...declaration(name, flags) };
-  return { ...runOptionsOf('declare-sharded-queue', flags), sharding };
-}
-
-/** Throws UsageError. */
-export function deletionOptionsOf(flags: ShardingFlags, [name = '']: readonly string[]): RunOptions {
-  return { ...runOptionsOf('delete-sharded-queue', flags), sharding: selection(name, flags) };
-}
-
-function selection(name: string, flags: ShardingFlags): ShardingOptions {
-  if (name === '')
-    throw new UsageError('missing name of the sharded queue', {
-      hint: 'Give NAME or plan NAME. For a run in progress: status, resume, abort',
-    });
-  return { vhost: flags.vhost, name, conditional: flags['if-exists'] === true || flags['if-not-exists'] === true };
-}
-
-function declaration(name: string, flags: ShardingFlags) {
+export function declarationOptionsOf(flags: DeclarationFlags, [name = '']: readonly string[]): RunOptions {
   const { vhost, shards, 'queue-type': type, 'hash-header': header, 'hash-property': property } = flags;
+  requireName(name);
   if (shards === undefined)
     throw new UsageError('--shards must be given', {
       hint: `Example: ${commandToType('declare-sharded-queue', ['plan', name], { vhost, shards: '3' })}`,
@@ -77,9 +50,18 @@ function declaration(name: string, flags: ShardingFlags) {
   const given = flags.arguments === undefined ? {} : parseObjectArgument(flags.arguments, 'arguments');
   if ((given['x-queue-type'] ?? type) !== type)
     throw new UsageError(`--queue-type ${type} conflicts with x-queue-type ${given['x-queue-type']} in --arguments`);
-  return {
-    shards,
-    queueArguments: printJson({ ...given, 'x-queue-type': type }),
-    exchangeArguments: JSON.stringify({ 'hash-header': header, 'hash-property': property }),
-  };
+  return runOptionsOf('declare-sharded-queue', flags, [name]);
+}
+
+/** Throws UsageError. */
+export function deletionOptionsOf(flags: OperationFlags, [name = '']: readonly string[]): RunOptions {
+  requireName(name);
+  return runOptionsOf('delete-sharded-queue', flags, [name]);
+}
+
+function requireName(name: string): void {
+  if (name === '')
+    throw new UsageError('missing name of the sharded queue', {
+      hint: 'Give NAME or plan NAME. For a run in progress: status, resume, abort',
+    });
 }

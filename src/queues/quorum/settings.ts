@@ -19,9 +19,6 @@ export interface Change {
   readonly lackedBy?: string;
 }
 
-/** The features that block a conversion unless the user gives them up. */
-export const droppableFeatures = ['max-priority', 'message-ttl', 'expires', 'overflow', 'federation'] as const;
-
 export interface ConversionTarget {
   /** The RabbitMQ version that runs the quorum queues. */
   readonly version: string;

@@ -4,7 +4,7 @@ import { defaultTimeouts, type StateName } from '../../cluster/stored-runs/state
 import { UsageError } from '../../errors.ts';
 import { anyPackageSystem } from '../../machines/packages/package-systems.ts';
 import type { Action } from '../../run-options/actions.ts';
-import { definedFields, type GivenFor, type OptionTable } from '../../run-options/declare.ts';
+import { definedFields, type GivenFor, type OptionTable, type Stored } from '../../run-options/declare.ts';
 import type { rollingRestartOptions } from '../../run-options/nodes.ts';
 import { defaultOptions } from '../../run-options/shared.ts';
 import { type DeclaredOptions, optionTables } from '../../run-options/tables.ts';
@@ -45,12 +45,8 @@ export function runOptionsOf<Flags extends OperationFlags>(
   flags: Flags,
   names: readonly string[] = [],
 ): RunOptions {
-  const given: Readonly<Record<string, unknown>> = { ...(flags as object) };
-  checkSharedFlags(given);
-  const table = Object.entries(optionTables[commandOf[kind]] ?? {});
-  const stored: DeclaredOptions = definedFields(
-    Object.fromEntries(table.map(([field, option]) => [field, option.store?.(given, names)])),
-  );
+  checkSharedFlags(flags as object);
+  const stored = storedFields(optionTables[commandOf[kind]] ?? {}, flags, names) as DeclaredOptions;
   return {
     kind,
     ...defaultOptions,
@@ -59,6 +55,12 @@ export function runOptionsOf<Flags extends OperationFlags>(
     timeouts: flags['state-timeout'] ?? {},
     overrides: overridesOf(flags),
   };
+}
+
+/** Returns what a plan stores for the options of a table. */
+export function storedFields<Table extends OptionTable>(table: Table, flags: object, names: readonly string[] = []) {
+  const fields = Object.entries(table).map(([field, option]) => [field, option.store?.({ ...flags }, names)]);
+  return definedFields(Object.fromEntries(fields)) as Stored<Table>;
 }
 
 function checkSharedFlags(flags: GivenFor<typeof rollingRestartOptions>): void {

@@ -10,10 +10,11 @@ import { deadLetterRoute } from '../../../queues/rules/policy.ts';
 import { lengthLimitsOf, refusesExcess } from '../../../queues/rules/room.ts';
 import { reachedQueues } from '../../../queues/rules/routes.ts';
 import { type ConversionChoices, vhostOfQueueType } from '../../../run-options/conversion.ts';
+import type { Selection } from '../../../run-options/migration.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { about, inVhost } from '../../vhosts/findings.ts';
 import type { MigrationSurvey, VhostSurvey } from './survey.ts';
-import { convertedQueues, keepsDeadLetters, type Selection, type VhostPlan } from './vhost-plan.ts';
+import { convertedQueues, keepsDeadLetters, type VhostPlan } from './vhost-plan.ts';
 
 /** Names the application whose queues stay classic only because the default queue type quorum was not chosen. */
 export function expiringVerdicts(

@@ -1,12 +1,13 @@
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../../checks/preflight/verdict.ts';
 import { counted } from '../../../format/prose.ts';
+import type { Selection } from '../../../run-options/migration.ts';
 import { commandToType } from '../../../text/advice.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { finding } from '../../vhosts/findings.ts';
 import { smallDisks, smallMemory, unfitNodes } from '../../vhosts/node-room.ts';
 import { knownPart, measuringBytes, measuringPrefix } from './speed.ts';
 import type { MigrationSurvey } from './survey.ts';
-import { convertedQueues, leastDiskBytes, type Selection, type VhostPlan } from './vhost-plan.ts';
+import { convertedQueues, leastDiskBytes, type VhostPlan } from './vhost-plan.ts';
 
 /** Checks that the nodes can carry out the plans. */
 export function clusterVerdicts(

@@ -3,17 +3,11 @@ import { joinQueues } from '../../../checks/queue-list.ts';
 import { isDurableClassic, typeOfQueue } from '../../../queues/quorum/convert.ts';
 import { canRelaxUntyped } from '../../../queues/quorum/redeclaration.ts';
 import { deadLetterRoute, limitOf, policyDefinitionOf } from '../../../queues/rules/policy.ts';
+import type { Selection } from '../../../run-options/migration.ts';
 import { about, finding } from '../../vhosts/findings.ts';
 import { relaxCheck } from './client-checks.ts';
 import type { MigrationSurvey, VhostSurvey } from './survey.ts';
-import {
-  chosenType,
-  convertedQueues,
-  hasRelaxedNodes,
-  isCopied,
-  type Selection,
-  type VhostPlan,
-} from './vhost-plan.ts';
+import { chosenType, convertedQueues, hasRelaxedNodes, isCopied, type VhostPlan } from './vhost-plan.ts';
 
 /** Reports what the default queue type does to the queues that applications declare after the run. */
 export function laterQueueFindings(

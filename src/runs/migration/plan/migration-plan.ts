@@ -6,6 +6,7 @@ import type { Cluster } from '../../../cluster/cluster.ts';
 import type { Override } from '../../../cluster/stored-runs/run-options.ts';
 import { federatedEntrances, refusedRetries } from '../../../queues/rules/entrance.ts';
 import { splitQueueTypes } from '../../../run-options/conversion.ts';
+import type { Selection } from '../../../run-options/migration.ts';
 import { commandToType, optionToAdd } from '../../../text/advice.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { amqp10Blockers } from '../../steps/moved-messages.ts';
@@ -27,7 +28,7 @@ import {
   withPlannedSettings,
 } from './survey.ts';
 import { vhostVerdicts } from './vhost-checks.ts';
-import { convertedQueues, migrationCommandLine, planVhost, type Selection, type VhostPlan } from './vhost-plan.ts';
+import { convertedQueues, migrationCommandLine, planVhost, type VhostPlan } from './vhost-plan.ts';
 import { exchangeShovelWarning } from './window-checks.ts';
 
 export interface MigrationPlan {

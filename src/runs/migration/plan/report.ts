@@ -14,6 +14,7 @@ import { type ClientAdvice, canRelaxUntyped } from '../../../queues/quorum/redec
 import type { Change } from '../../../queues/quorum/settings.ts';
 import { entranceOf } from '../../../queues/rules/entrance.ts';
 import { splitQueueTypes } from '../../../run-options/conversion.ts';
+import type { Selection } from '../../../run-options/migration.ts';
 import { hideInReport, hideSecrets } from '../../../text/hide-secrets.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { verdictsText } from '../../progress/plan-text.ts';
@@ -23,13 +24,7 @@ import { type MigrationPlan, planMigration } from './migration-plan.ts';
 import { firstLines, foldWarnings, largestFirst, mostListed } from './shorten.ts';
 import { type Backlog, type Speed, totalOf } from './speed.ts';
 import { changeSubject } from './vhost-checks.ts';
-import {
-  convertedQueues,
-  migrationCommandLine,
-  type PlannedQueue,
-  type Selection,
-  type VhostPlan,
-} from './vhost-plan.ts';
+import { convertedQueues, migrationCommandLine, type PlannedQueue, type VhostPlan } from './vhost-plan.ts';
 
 interface PlanInput {
   readonly flags: Selection & { readonly measure: boolean };

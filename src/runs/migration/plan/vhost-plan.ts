@@ -22,37 +22,13 @@ import {
   queueTypeFor,
   splitQueueTypes,
 } from '../../../run-options/conversion.ts';
+import type { Selection } from '../../../run-options/migration.ts';
 import { commandToType } from '../../../text/advice.ts';
 import { hasFeature } from '../../../versions/capabilities.ts';
 import { keptQueues } from './kept-queues.ts';
 import { type Backlog, knownPart, predictSeconds, type Speed, totalOf } from './speed.ts';
 import type { MigrationSurvey, VhostSurvey } from './survey.ts';
 import { isLeased, typesOf } from './targets.ts';
-
-/** The options that `plan` and `run` share (`selectionFlags`). A queue must match all that are given. */
-export interface Selection {
-  readonly vhost?: string | undefined;
-  /** A regular expression for queue names. */
-  readonly pattern?: string | undefined;
-  /** The name of the queues' policy or operator policy. */
-  readonly policy?: string | undefined;
-  /** Only the queues that a policy mirrors, without those that would lose a feature. */
-  readonly mirrored?: boolean | undefined;
-  /** A regular expression for the names of queues that stay classic. */
-  readonly 'keep-classic'?: string | undefined;
-  /** The new virtual host. Without it, the queues are converted in place. */
-  readonly into?: string | undefined;
-  readonly 'skip-federation'?: boolean | undefined;
-  /** The features that the user gives up. */
-  readonly drop?: readonly string[] | undefined;
-  /** A list has the words of the option: `TYPE` or `VHOST=TYPE`. */
-  readonly 'default-queue-type'?: DefaultQueueType | readonly string[] | undefined;
-  /** The confirmed plan of an upgrade has promised the default queue type quorum. */
-  readonly promisesQuorum?: boolean | undefined;
-  readonly 'dead-letter-strategy'?: string | undefined;
-  /** A number, or `default` for that of the broker. */
-  readonly 'delivery-limit'?: string | undefined;
-}
 
 /** Returns the command line that converts a selection, or that plans it if it has no virtual host or should `measure`. */
 export function migrationCommandLine(
