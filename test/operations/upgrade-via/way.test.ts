@@ -114,7 +114,7 @@ describe('the plan', () => {
     const { code, printed } = await open().useWith('plan', { kind: 'upgrade', via: undefined as never });
     expect([code, printed]).toEqual([
       69,
-      expect.stringMatching(/rolling-upgrade --to 4.3.0 --via auto .*--khepri plan/),
+      expect.stringMatching(/rolling-upgrade --to 4.3.0 --via auto --khepri .*plan/),
     ]);
   });
 
