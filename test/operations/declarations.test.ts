@@ -47,7 +47,7 @@ it('every state belongs to an operation', () => {
   expect(new Set(declared)).toEqual(new Set(Object.keys(defaultTimeouts)));
 });
 
-it.each(['engine', 'lock', 'progress', 'runner', 'nodes', 'options'])('src/runs/%s names no operation', (folder) => {
+it.each(['engine', 'lock', 'progress', 'runner', 'reach', 'options'])('src/runs/%s names no operation', (folder) => {
   // `backup` is also a state, and a hint may advise a command.
   const kinds = Object.keys(specs).filter((kind) => kind !== 'backup');
   const naming = new RegExp(`(?<!commandToType\\()'(${kinds.join('|')})'|isUpgrade|mayBeStopped|changesMembers`);

@@ -12,9 +12,9 @@ const packagesWith = (...entries: readonly string[]): readonly string[] =>
 const start = ['src/cli/main.ts', 'src/cli/oclif-config.ts'];
 
 it.each(['list_queues', 'list_users', 'join_cluster', 'cluster_status'])(
-  '%s: loads only oclif and chalk before it runs',
+  '%s: loads only oclif, chalk and the reader of byte-order marks before it runs',
   (name) => {
-    expect(packagesWith(...start, `src/commands/${name}.ts`)).toEqual(['@oclif/core', 'chalk']);
+    expect(packagesWith(...start, `src/commands/${name}.ts`)).toEqual(['@exodus/bytes', '@oclif/core', 'chalk']);
   },
 );
 
