@@ -9,7 +9,10 @@ it.each([
   ['a\u202eb', 'a\\u{202e}b'],
   ['Köln', 'Köln'],
 ])('the name %j in a banner does not act on a terminal, and is unchanged in a pipe', async (name, shown) => {
-  const { url } = await broker({ [`DELETE vhosts/${encodeURIComponent(name)}`]: 204 });
+  const { url } = await broker({
+    'GET nodes': [{ name: 'rabbit@mq1', running: true }],
+    [`DELETE vhosts/${encodeURIComponent(name)}`]: 204,
+  });
   const argv = ['--url', url, '--api-only', 'delete_vhost', name];
   expect((await run(argv, { terminal: true })).stdout).toBe(`Deleting vhost "${shown}" ...\n`);
   expect((await run(argv)).stdout).toBe(`Deleting vhost "${name}" ...\n`);

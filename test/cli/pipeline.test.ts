@@ -17,6 +17,7 @@ beforeEach(async () => {
     'GET users/eve': { name: 'eve', tags: [] },
     'DELETE users/eve': 204,
     'GET queues': [],
+    'GET nodes': [{ name: 'rabbit@mq1', running: true }],
   });
 });
 const ask = (...words: readonly string[]): Promise<Ran> => run(['--url', node.url, '--api-only', ...words]);
