@@ -41,7 +41,7 @@ export const setByOperation = <Value>(json: JsonOf<Value>): RunOption<Value, Rec
   json,
 });
 
-/** Gives further properties, such as a heading of the help, to each flag of these options that has none of its own. */
+/** Sets `helpGroup` or `belongsTo` on every flag of the table. A flag that declares its own value keeps it. */
 export function eachWith<Table extends OptionTable>(
   properties: Pick<RunFlag, 'helpGroup' | 'belongsTo'>,
   table: Table,
