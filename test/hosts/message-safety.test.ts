@@ -22,7 +22,7 @@ withLab('trixie', 'commands that could lose messages or show secrets', (lab) => 
     version = await rabbitVersionAt(bench.host.address);
     withoutHttp = new Operator(lab(), { hosts: [bench.host], api: { url: 'http://{host}:1' } });
   });
-  afterAll(() => withoutHttp.leave());
+  afterAll(() => withoutHttp?.leave());
 
   test.each([
     ['| true', 0, 'at least 3'],
