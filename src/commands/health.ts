@@ -60,7 +60,7 @@ export default class Health extends BaseCommand<typeof Health> {
     tag: 'monitoring',
     lines: [
       `${httpTo('every node', 'monitoring')}; administrator shows more`,
-      'SSH to every node, with sudo, for the cause of an outage, clocks, and checks that old versions lack over HTTP; otherwise these are skipped',
+      'SSH to every node, with sudo, for the reason why a node is down, clocks, and checks that old versions lack over HTTP; otherwise these are skipped',
       'for --probe: the AMQP port of every node, and the tag administrator or permissions in a virtual host named rabbitctl-probe',
     ],
   };
@@ -169,5 +169,5 @@ function checkMonitorFlags(
   if (every < 1000 || every > 86_400_000) throw new UsageError('--every must be between 1s and 1d');
   if (flags.nagios) throw new UsageError('--every cannot be combined with --nagios: Nagios repeats the check itself');
   if (flags.retry !== undefined)
-    throw new UsageError('--every cannot be combined with --retry, which would hide outages');
+    throw new UsageError('--every cannot be combined with --retry, which would hide that the broker is unreachable');
 }

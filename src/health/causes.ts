@@ -64,7 +64,8 @@ export async function withCauses(
     const cause = explanationOf(finding.node) ?? (named.includes(undefined) ? undefined : named[0]);
     if (cause === undefined) return [finding];
     // A check that failed must stay in the report, but its own advice may not fit the incident.
-    const advice = `The finding "${cause.check}" of ${cause.node} names the cause and the next step.`;
+    const which = cause.check === 'running' ? 'critical finding' : `finding "${cause.check}"`;
+    const advice = `The ${which} of ${cause.node} names the cause and the next step.`;
     return cause.check === finding.check ? [] : [{ ...finding, advice }];
   });
   return [...lostMajority(facts, skipped), ...explained, ...others];

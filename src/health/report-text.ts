@@ -113,8 +113,9 @@ function notCheckedLines(notChecked: readonly NotChecked[]): readonly string[] {
   return [...checksByRest].map(([rest, checks]) => `  · ${checks.join(', ')}${visible(rest)}`);
 }
 
+/** Omits the name of the check `running`, which would read as the state of a node that is down. */
 export const subject = (check: string, nodes: readonly string[]): string =>
-  [check, nodes.join(', ')].filter(Boolean).join(' ');
+  [check === 'running' && nodes.length > 0 ? '' : check, nodes.join(', ')].filter(Boolean).join(' ');
 
 /** Formats a Nagios plugin line: the state, the problems, and performance data after a `|`. */
 export function nagiosLine(report: HealthReport, limits: Thresholds): string {

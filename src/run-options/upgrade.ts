@@ -98,7 +98,7 @@ export const upgradeOptions = {
     {
       /** Not stored, because it chooses the kind of the run. */
       allAtOnce: {
-        flags: { 'all-at-once': onOff('stop all nodes, upgrade them and start them: one outage, no mixed versions') },
+        flags: { 'all-at-once': onOff('stop all nodes, upgrade them and start them: one downtime, no mixed versions') },
       },
       drainQueues: option(
         'drain-queues',

@@ -141,10 +141,10 @@ const changes: readonly PluginChange[] = [
     level: 'warning',
     source: 'release notes 4.0.1, 4.3.0',
     ends: true,
-    problem: 'has no effect any more: AMQP 1.0 is part of the broker',
+    problem: 'has no effect any more, because AMQP 1.0 is part of the broker. It can stay enabled',
     separator: '. ',
     advice:
-      'After you enable the feature flag rabbitmq_4.0.0, restart every node once before you upgrade to 4.3 or later',
+      'If AMQP 1.0 clients connect, RabbitMQ demands a restart of nodes that had this plugin on 3.13: enable the feature flag rabbitmq_4.0.0, then restart every node once before you upgrade to 4.3 or later',
   },
   {
     plugin: 'rabbitmq_amqp1_0',

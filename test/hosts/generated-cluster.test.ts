@@ -134,7 +134,7 @@ describe.skipIf(reason)(`the cluster of generate compose${reason ? `: skipped, t
       };
       const kill = (...names: readonly string[]) => engine.docker('stop', '--time', '0', ...names);
       await sees(' ok ');
-      await sees('running rabbit@mq1: is down', () => kill('mq1'));
+      await sees('rabbit@mq1: is down', () => kill('mq1'));
       expect(await rabbitctl('-n', 'mq1', 'eval', 'node().')).toMatchObject({ code: 69 });
       await sees('critical  reach', () => kill('mq2', 'mq3'));
       await sees(' ok ', () => compose('start'));

@@ -239,7 +239,7 @@ withLab('trixie', 'options for scripts', (lab) => {
       try {
         expect(await ask('health -q --disk 1')).toMatchObject({
           code: 2,
-          stdout: expect.stringMatching(/^ {2}✗ running .*: is down/),
+          stdout: expect.stringMatching(/^ {2}✗ rabbit@.*: is down/),
         });
         for (const command of ['purge_queue', 'delete_queue'])
           expect(await http(`${command} away --if-exists`)).toMatchObject({

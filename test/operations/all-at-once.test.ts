@@ -86,7 +86,7 @@ describe.each([
       const scene = open(shape);
       scene.world.nodes[1]?.mishaps.add('install-fails-half');
       expect((await scene.use('run')).code).toBe(75);
-      expect(endedOf(scene)).toContain('The outage has begun');
+      expect(endedOf(scene)).toContain('The downtime has begun');
       if (!(await scene.use('abort', { killedAt: step })).killed) break;
       // The abort was killed while it released the lock, so its work must be done.
       if (scene.world.parameters.size < 2) {

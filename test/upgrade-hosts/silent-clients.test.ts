@@ -150,7 +150,7 @@ withLab('trixie', 'applications that stand still', (lab) => {
       75,
     );
     expect(paused).toMatch(
-      /before the lock-out of flows, which began at [\d:]+, do not flow again:\n +user crashed .*\n +queue jobs .*\n\n/,
+      /before the downtime of flows, which began at [\d:]+, do not flow again:\n +user crashed .*\n +queue jobs .*\n\n/,
     );
     clients.start('crashed', ({ channel, every }) => every(500, () => channel.sendToQueue('jobs', message)), {
       host: 0,

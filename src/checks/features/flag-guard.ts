@@ -32,10 +32,10 @@ export const khepriObstacle = (members: readonly FlagMember[]) => toText(khepriP
 /** Returns why no flag may be enabled or advised, or undefined if all members run one version. */
 export function flagProblem(members: readonly FlagMember[]): Obstacle | undefined {
   const namesOf = (some: readonly FlagMember[]) => joinNames(some.map(({ name }) => name));
-  const advice = `See the state of the members: ${commandToType('health')}`;
+  const advice = `See the state of the members: ${commandToType('list_nodes')}`;
   if (members.length === 0) return { problem: 'the members of the cluster are unknown', advice };
   const down = members.filter(({ isDown }) => isDown);
-  if (down.length > 0) return { problem: `not all members run: ${namesOf(down)}`, advice };
+  if (down.length > 0) return { problem: `not all members run: ${namesOf(down)}`, advice: 'Start them first' };
   const unseen = members.filter(({ version }) => !version);
   if (unseen.length > 0) return { problem: `the version of ${namesOf(unseen)} could not be read`, advice };
   const versions = distinctVersions(members.map(({ version }) => version));

@@ -1,6 +1,7 @@
 import type { ManagementApi } from '../../api/management-api.ts';
 import { asRecord } from '../../api/shapes.ts';
 import { CheckFailed } from '../../errors.ts';
+import { ownInstallation } from '../../machines/packages/package-manager.ts';
 import { type CountedQueue, type CountRequest, countMessages } from '../../queues/message-counts.ts';
 import { runAsRoot } from '../../ssh/sudo.ts';
 import { commandToType } from '../../text/advice.ts';
@@ -8,7 +9,7 @@ import { joinQueueNames, joinTexts, queueName, queueSubjects } from '../finding.
 import { hasStaleMirror } from '../queue-health/mirrors.ts';
 import type { MemberSurvey } from '../survey/survey.ts';
 import { disk } from './capacity.ts';
-import { ownInstallation, reach } from './reach.ts';
+import { reach } from './reach.ts';
 import { answeringMembers, blocker, type Check, eachMember, type RunFinding, toVerdicts } from './verdict.ts';
 
 /** Returns the members on a node's machine. The first one installs the packages and keeps the copy of the data. */

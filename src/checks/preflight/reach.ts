@@ -2,7 +2,7 @@ import { tagHint } from '../../api/errors.ts';
 import { changesMembers, isUpgrade, mayBeStopped } from '../../cluster/stored-runs/run-kind.ts';
 import type { RunOptions } from '../../cluster/stored-runs/run-options.ts';
 import { type BrokerProbe, isKnownDown } from '../../machines/broker/broker-service.ts';
-import { rabbitVersion } from '../../machines/packages/package-manager.ts';
+import { ownInstallation, rabbitVersion } from '../../machines/packages/package-manager.ts';
 import type { Container } from '../../ssh/container.ts';
 import { commandToType, lines } from '../../text/advice.ts';
 import type { MemberSurvey, MemberTopic, Survey, SurveyProblem } from '../survey/survey.ts';
@@ -164,6 +164,3 @@ export function brokerFindings(
   const problem = `it is not managed by systemd: the run stops it with the node tool and restarts it with its current command and environment${untouched}`;
   return about(warning(problem));
 }
-
-export const ownInstallation =
-  'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command';

@@ -2,7 +2,7 @@ import { inSeveralHops, upgradeCommand } from '../../cluster/stored-runs/command
 import { isUpgrade } from '../../cluster/stored-runs/run-kind.ts';
 import { isErlangOnly } from '../../cluster/stored-runs/run-options.ts';
 import { erlangRuntime, isErlangPackage } from '../../machines/packages/erlang-packages.ts';
-import { comparePackageVersions, type Package } from '../../machines/packages/package-manager.ts';
+import { comparePackageVersions, ownInstallation, type Package } from '../../machines/packages/package-manager.ts';
 import { commandToType } from '../../text/advice.ts';
 import { compareVersions } from '../../versions/capabilities.ts';
 import { hasKhepri } from '../../versions/khepri.ts';
@@ -178,9 +178,7 @@ export const sharedPackages: Check = (survey, options) => {
     const others = (probe?.others ?? []).filter((other) => !stopsToo(other));
     if (others.length === 0) return [];
     const problem = `${joinNames(others)} ${others.length === 1 ? 'runs' : 'run'} on the same machine, with the same packages: an upgrade of this node would break or stop ${others.length === 1 ? 'that broker' : 'those brokers'}`;
-    const advice =
-      'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command';
-    return [{ ...finding('blocker', problem, advice), node: name }];
+    return [{ ...finding('blocker', problem, ownInstallation), node: name }];
   });
   return toVerdicts('packages', found, '', false);
 };

@@ -210,6 +210,7 @@ function thresholdFindings(
     sorted,
     ({ queue, count }) => `${queueName(queue.vhost, queue.name)} (${formatNumber(count)})`,
   );
+  const hasConsumers = sorted.some(({ queue, isStream }) => !isStream && queue.consumers !== 0);
   const what = check === 'queue-length' ? 'messages' : 'unacknowledged messages';
   const threshold = thresholdText(check, sorted.length > 1 ? 'warning' : level, limits);
   return [
@@ -227,7 +228,7 @@ function thresholdFindings(
         delaying !== '' &&
           `No consumer is subscribed to ${delaying}, where messages are dead-lettered when they expire. If a consumer is missing, start it. If the messages only wait for a retry, add no consumer or length limit: find out why so many are retried.`,
         others !== '' && advice[check](others),
-        check === 'queue-length' && streams.length < sorted.length && listConsumers(),
+        check === 'queue-length' && hasConsumers && listConsumers(),
         streams.length > 0 && streamAdvice(streams),
       ),
     },
@@ -245,7 +246,7 @@ const advice = {
 } as const;
 
 const listConsumers = (): string =>
-  `List the consumers: ${commandToType('list_consumers', ['queue_name', 'prefetch_count', 'user', 'peer_host', 'connection_name'], { 'all-vhosts': true })}`;
+  `List the consumers: ${commandToType('list_consumers', ['queue_name', 'user', 'peer_host', 'connection_name'], { 'all-vhosts': true })}`;
 
 const streamAdvice = (streams: readonly Queue[]): string =>
   `Consumers do not shorten a stream (${joinQueueNames(streams)}). Limit it with max-age or max-length-bytes in a policy, or raise --queue-length.`;

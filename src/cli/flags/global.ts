@@ -51,7 +51,7 @@ export const globalFlags = {
   key: rabbitctlOnly(option('PEM file with the client key')),
   'server-name': rabbitctlOnly(option('host name expected in the API certificate')),
   'accept-new-host-keys': rabbitctlOnly(optionalFlag('add unknown SSH host keys to known_hosts')),
-  retry: duration('during an outage, repeat reads and unsent writes for this long: 30s, 5m', undefined),
+  retry: duration('while the broker is unreachable, repeat reads and unsent writes for this long: 30s, 5m', undefined),
   'api-only': rabbitctlOnly(optionalFlag('use only HTTP: run nothing on the machines')),
   json: rabbitctlOnly(flag('as -o json; for node tool commands, --formatter json')),
   color: rabbitctlOnly({ ...flag('no colours'), default: true }),

@@ -1,12 +1,12 @@
 import { CheckFailed } from '../../errors.ts';
-import type { PackageManager } from './package-manager.ts';
+import { ownInstallation, type PackageManager } from './package-manager.ts';
 
 /** Stands in for the package manager of a broker that runs from an unpacked archive. It only reports the version. */
 export function archivePackages(node: string, version: string): PackageManager {
   const refuse = (): never => {
     throw new CheckFailed(`${node} runs from an unpacked archive, which rabbitctl cannot replace`, {
       node,
-      hint: 'Use --packages command with your own commands.',
+      hint: ownInstallation,
     });
   };
   const refuseLater = async () => refuse();

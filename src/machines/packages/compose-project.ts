@@ -6,6 +6,7 @@ import { commandInSh } from '../../text/advice.ts';
 import type { ContainerFacts } from '../broker/container-broker.ts';
 import { engineOf } from '../containers/docker.ts';
 import { isProgramOf } from '../containers/engines.ts';
+import { ownInstallation } from './package-manager.ts';
 
 /** The part of `docker compose config` that the checks read. `environment` holds secrets. */
 export interface ComposeConfig {
@@ -50,7 +51,7 @@ export class ComposeProject {
     this.hash = label('config-hash');
     if (this.service === '' || this.#directory === '' || this.files.length === 0) {
       throw new CheckFailed(`${containerText(container)} was not created by Compose, so rabbitctl cannot recreate it`, {
-        hint: 'Specify your own commands: --packages command with --install-command, --stop-command, --start-command and --version-command',
+        hint: ownInstallation,
       });
     }
     if (isWindows && container.machine.name === 'this machine') {

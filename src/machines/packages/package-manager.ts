@@ -179,3 +179,7 @@ function sortWeight(character: string | undefined): number {
 
 /** The shell function `nothing_starts UNIT`. */
 export const preventStart = script('machines/packages/scripts/prevent-start.sh');
+
+/** The advice for a broker that no package manager can upgrade. */
+export const ownInstallation =
+  'Specify your own commands by adding these options: --packages command --install-command COMMAND --stop-command COMMAND --start-command COMMAND --version-command COMMAND';

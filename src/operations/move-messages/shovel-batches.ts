@@ -154,7 +154,7 @@ async function giveUpBatch(run: MoveRun): Promise<void> {
     if (!(error instanceof CliError) || error instanceof Locked) throw error;
     const { name, vhost } = shovelOf(run);
     const next = run.progress.batch?.isSound
-      ? 'Resume or abort the move. If you delete the shovel, a resume counts its batch as moved.'
+      ? 'Do not delete the shovel yourself: a resumed move would count the whole batch as moved, although some of it may still be in the source queue. Resume or abort the move.'
       : `To stop it: ${commandToType('clear_parameter', ['shovel', name], { vhost })}`;
     const message = `shovel ${name} may still move its batch, because it could not be deleted: ${error.message}\n${next}`;
     run.engine.emit({ event: 'warning', message });

@@ -1,4 +1,4 @@
-// Judges the two clusters, and what the outage and the move do to the messages.
+// Judges the two clusters, and what the downtime and the move do to the messages.
 
 import { reachAmqp } from '../../amqp/open.ts';
 import type { ClusterNode } from '../../api/nodes.ts';
@@ -43,7 +43,7 @@ export interface MoveSurvey extends Judged {
   /** Those of the whole source. */
   readonly parameters: readonly Parameter[];
   readonly theirParameters: readonly Parameter[];
-  /** The estimated outage. */
+  /** The estimated downtime. */
   readonly seconds: number;
 }
 
@@ -117,7 +117,12 @@ export function leftoverVerdicts(
     return judged ? withPermission(judged, words) : words;
   };
   const uncounted = (judged?.target.queues ?? []).filter((one) => one.type === 'stream' && !one.counts && isKnown(one));
-  const unknown = `whether these streams on ${to} are empty, because the statistics lack them: ${joinNames(uncounted.map(({ name }) => name))}`;
+  const unknown = {
+    ...notChecked(
+      `the management statistics of ${to} have no message count for these streams: ${joinNames(uncounted.map(({ name }) => name))}`,
+    ),
+    advice: `Consumers would read any messages in them after the move. If the streams are new, plan again in a minute. Otherwise check the offsets of each: ${commandInCluster(to, 'stream_status', [uncounted[0]?.name ?? ''], { vhost })}`,
+  };
   const level = levelOfMove(options);
   const found = [
     ...about(
@@ -142,7 +147,7 @@ export function leftoverVerdicts(
   ];
   return toVerdicts(
     'leftovers',
-    [...liftedBy('queued-messages', found), ...(uncounted.length > 0 ? [notChecked(unknown)] : [])],
+    [...liftedBy('queued-messages', found), ...(uncounted.length > 0 ? [unknown] : [])],
     'the queues of the target are empty',
   );
 }

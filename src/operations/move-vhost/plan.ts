@@ -203,6 +203,6 @@ function details(survey: MoveSurvey, isRest: boolean, messages: number | undefin
     `  from          ${side(ours, survey.source.version)}`,
     `  to            ${side(theirs, survey.target.version)}`,
     ...(isRest ? [] : [`  to copy       ${copied.join(', ')}`]),
-    ...(options.definitionsOnly ? [] : [`  to move       ${amount}`, `  outage        ${isRest ? 'none' : outage}`]),
+    ...(options.definitionsOnly ? [] : [`  to move       ${amount}`, `  downtime      ${isRest ? 'none' : outage}`]),
   ];
 }

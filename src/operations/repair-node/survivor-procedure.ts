@@ -48,12 +48,13 @@ export const recoverSurvivor: Procedure<RepairPlan> = {
   }),
   planRollback: async (engine, { name }) => {
     const member = survivorOf(engine, name);
-    const { isSetAside, aside } = await findData(member, engine.run, engine.plan.copyIn);
+    const { isSetAside, aside, directory, movedParts } = await findData(member, engine.run, engine.plan.copyIn);
+    const moved = movedParts.trim() && ` Put the files from ${aside}/moved back into their own directories.`;
     const data = isSetAside
-      ? `it may already have given up the other members. Its earlier data and Erlang cookie stay in ${aside}: put both back before one of them returns`
-      : 'it has not given up the other members';
+      ? `It may already have given up the other members. If a lost member is to return, first stop ${name} and replace ${directory} with its copy in ${aside}.${moved} If ${aside}/erlang.cookie exists, copy it over the Erlang cookie of ${name}. This discards what the node has stored since the copy.`
+      : 'It has not given up the other members.';
     return {
-      words: `${name} is neither started nor stopped; ${data}`,
+      words: `The abort does not start or stop ${name}. ${data}`,
       go: () => setForcedBoot(member, engine.run, false),
     };
   },

@@ -100,7 +100,7 @@ function orAllAtOnce(check: Check, counterpart?: Check): Check {
     if (options.byEngine || !verdicts.some(isSolvable)) return verdicts;
     const remaining = await counterpart?.(survey, { ...options, kind: 'upgrade-all-at-once' });
     if (remaining?.some(({ level }) => level === 'blocker')) return verdicts;
-    const advice = `Or upgrade with one outage of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
+    const advice = `Or upgrade with one downtime of the whole cluster: ${upgradeCommand(options, fullStop, ['plan'])}`;
     return verdicts.map((one) => (isSolvable(one) ? withAdvice(one, advice) : one));
   };
 }

@@ -8,7 +8,7 @@ import { rabbitVersion } from '../../machines/packages/package-manager.ts';
 import type { Plan } from '../../runs/records/plan.ts';
 import { commandToType } from '../../text/advice.ts';
 
-type Topic = 'Versions' | 'Packages' | 'Time' | 'Outages' | 'Rollback' | 'Questions' | 'Decisions';
+type Topic = 'Versions' | 'Packages' | 'Time' | 'Downtime' | 'Rollback' | 'Questions' | 'Decisions';
 
 /** Each topic has its lines beside it. An empty topic is left out. */
 export const reviewLines = (review: Partial<Record<Topic, readonly (string | false)[]>>): readonly string[] =>
@@ -33,7 +33,7 @@ export function upgradeReview({ options, nodes, members }: Plan): readonly strin
   return reviewLines({
     Versions: [versionsLine([before?.rabbitmq, after?.rabbitmq], [before?.erlang, after?.erlang])],
     Time: [timeLine(runSeconds(options, isFullStop ? 1 : turns.length), options)],
-    Outages: [
+    Downtime: [
       isFullStop
         ? 'the whole cluster, from the first stop until the nodes have booted'
         : stopsLine(turns.length, members.length),
@@ -60,13 +60,13 @@ export function versionsLine(...both: readonly (readonly (string | undefined)[])
   return `RabbitMQ ${rabbitmq}; Erlang ${erlang}`;
 }
 
-/** Seconds on small idle test machines, rounded up (docs/upgrade-reference.md). */
+/** The estimates of a plan, in seconds, for small idle machines. */
 export const usualSeconds = { turn: 45, aroundTurns: 30, trial: 60, aroundConversion: 20 } as const;
 
 export const runSeconds = ({ soak, trial }: RunOptions, turns: number): number =>
   turns * (usualSeconds.turn + soak) + usualSeconds.aroundTurns + (trial ? usualSeconds.trial : 0);
 
-/** Overloaded test machines took up to three times as long. */
+/** An overloaded machine needs up to three times as long. */
 export function timeLine(seconds: number, { hookBefore, hookAfter, coldBackup, drainQueues }: RunOptions): string {
   const minutes = Math.ceil(seconds / 60);
   const others = [

@@ -87,7 +87,7 @@ async function isBackupDue(context: NodeContext): Promise<boolean> {
 export async function assertAllDown(contexts: readonly NodeContext[]): Promise<void> {
   for (const context of contexts) {
     const answer = await checkBrokerDown(context);
-    if (answer !== true) throw new CheckFailed(`${context.member.name} was started during the outage: ${answer}`);
+    if (answer !== true) throw new CheckFailed(`${context.member.name} was started during the downtime: ${answer}`);
   }
 }
 
@@ -129,7 +129,7 @@ export async function endOutage(engine: Engine, nodes = engine.plan.nodes): Prom
 
 export function outageLockOf({ lock }: Engine): OutageLock {
   if (lock instanceof OutageLock) return lock;
-  throw new Defect('this run has no lock that outlasts an outage');
+  throw new Defect('this run has no lock that outlasts the downtime');
 }
 
 /** Calls `work` with each node and all nodes of its machine. Throws the first failure after all machines have ended. */
@@ -190,4 +190,4 @@ async function pausingIn<T>({ engine, member, state }: NodeContext, work: () => 
   }
 }
 
-const outageHint = 'The outage has begun: the cluster is not fully in service until you resume or abort the run.';
+const outageHint = 'The downtime has begun: the cluster is not fully in service until you resume or abort the run.';

@@ -93,7 +93,7 @@ async function prepareOutage(engine: Engine): Promise<void> {
     await holdPackages(engine);
     for (const node of nodes) await perform(engine, node, gate);
     for (const node of nodes) await perform(engine, node, hookBefore);
-    await noteFlows(engine, 'the outage');
+    await noteFlows(engine, 'the downtime');
     if (options.drainQueues === true) await drainQueues(engine);
     for (const node of nodes.slice(0, 1)) await perform(engine, node, countBacklogs);
     // Hooks and consumers may have taken long.

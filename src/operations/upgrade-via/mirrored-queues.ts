@@ -217,7 +217,7 @@ export function longerOutage(
 ): readonly Verdict[] {
   const { predictedSeconds: now = 0 } = parseMigration(plan.task);
   if (now <= Math.max(2 * confirmed, confirmed + 60)) return [];
-  const problem = `the backlog has grown: the outage would last about ${duration(now)}, and the plan said ${duration(confirmed)}`;
+  const problem = `the backlog has grown: the downtime would last about ${duration(now)}, and the plan said ${duration(confirmed)}`;
   const advice = `Let the backlog shrink, or confirm this migration by itself: ${commandToType('migrate-queues run', [], { vhost })}`;
   return [{ check, level: 'blocker', problem, advice }];
 }

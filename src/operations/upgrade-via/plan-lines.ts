@@ -65,7 +65,7 @@ function review(facts: WayFacts): readonly string[] {
     ],
     Packages: hops.map((hop, index) => otherPackages(steps.indexOf(hop) + 1, facts.changes[index])),
     Time: [timeLine(seconds, options)],
-    Outages: [
+    Downtime: [
       lockOuts(facts),
       `${stopsLine(stops, members)}${khepri < 0 ? '' : `. Step ${khepri + 1} enables Khepri. ${khepriStall}`}`,
     ],

@@ -130,7 +130,7 @@ async function closeVhost(run: MigrationRun): Promise<void> {
   const { vhost, access, counted, queues } = run.record;
   if (access === undefined && queues.some(involvesQuorum))
     run.countReady = await tryAmqp(run.cluster, vhost, run.engine.signal);
-  if (access === undefined) await noteFlows(run.engine, `the lock-out of ${vhost}`, vhost);
+  if (access === undefined) await noteFlows(run.engine, `the downtime of ${vhost}`, vhost);
   if (access === undefined) run.expiries = await readExpiries(run);
   if (access === undefined && counted === undefined) run.directCounts = await prepareDirectCounts(run);
   await demandMembers(run, run.isReversible ? anyFault : ['split']);

@@ -160,9 +160,8 @@ export const awaitRejoin: Step = {
 };
 
 /**
- * In ms. A node's view of its peers may be five seconds old. A node was seen to stay drained after a rollback from 4.3
- * to 4.0: the failed start had moved the metadata to Khepri, so the boot reset the drain status in a store that was no
- * longer read.
+ * In ms. A node's view of its peers may be five seconds old. After a rollback from 4.3 to 4.0, a node can stay drained
+ * for good: the failed start moves the metadata to Khepri, so the boot resets the drain status in a store that nobody reads.
  */
 const peerViewLagMs = 15_000;
 

@@ -14,6 +14,7 @@ import { counted } from '../../format/prose.ts';
 import { rabbitVersion } from '../../machines/packages/package-manager.ts';
 import { anyPackageSystem, detectPackageManager, packageSystems } from '../../machines/packages/package-systems.ts';
 import { runAsRoot } from '../../ssh/sudo.ts';
+import { lines } from '../../text/advice.ts';
 import { seriesOf } from '../../versions/capabilities.ts';
 import { isUntestedHop } from '../../versions/upgrade-path.ts';
 import { verifyDefinitionsText } from '../backup-files/verify.ts';
@@ -116,7 +117,10 @@ async function trialObstacle({ node }: Member, signal: AbortSignal): Promise<Wor
     if (!(error instanceof CliError) || signal.aborted) throw error;
     return node.host.container
       ? noTrialInContainer
-      : { problem: `a trial boot may not be possible: ${error.message}`, advice: error.hint };
+      : {
+          problem: `rabbitctl cannot tell whether this machine can try the new version in a sandbox (a trial boot): ${error.message}`,
+          advice: lines('Without a trial boot, the new version first boots after the node has stopped.', error.hint),
+        };
   }
 }
 

@@ -67,7 +67,7 @@ it.each<[string, Course, string[]]>([
 
 it('says that a long queue has no consumer', async () => {
   const { long } = await judged(answersFor({ held: () => 0 }, { consumers: 0, consumer_details: [] }));
-  expect(long).toMatch(/^No consumer is subscribed to q\. Start one.*\nList the consumers.*$/);
+  expect(long).toMatch(/^No consumer is subscribed to q\. Start one.*$/);
 });
 
 it('says that a long queue without consumers may be a delay queue', async () => {
@@ -75,7 +75,7 @@ it('says that a long queue without consumers may be a delay queue', async () => 
   const { long } = await judged(
     answersFor({ held: () => 0 }, { consumers: 0, consumer_details: [], arguments: delay }),
   );
-  expect(long).toMatch(/^No consumer is subscribed to q, .* start it\. .* add no consumer .*\nList the consumers.*$/);
+  expect(long).toMatch(/^No consumer is subscribed to q, .* start it\. .* add no consumer .*$/);
 });
 
 describe('a stalled queue', () => {

@@ -84,6 +84,7 @@ withLab('trixie', 'the advice of health about nodes and clients', (lab) => {
     await clients.longQueue();
     // The statistics show a new consumer later than the length of its queue.
     await awaitText(['list_consumers', '--api-only', 'queue_name', 'prefetch_count'], 'long\t');
+    await awaitText(['list_queues', '--api-only', 'name', 'consumers'], 'long\t1');
     expect(await follow('list_consumers --all-vhosts', health('--queue-length', '2'))).toMatch(/^\/\tlong\t/m);
     expect(
       await follow('list_channels name prefetch_count messages_unacknowledged', health('--unacknowledged', '1')),

@@ -62,7 +62,7 @@ for (const suite of ['3.13', 'forky'])
       const text = await awaitText(long, 'are stuck');
       expect(/If the consumers of (.*) work/.exec(text)?.[1]).not.toMatch(/hung|poison|hoard/);
       expect(/The consumers of (.*) are stuck/.exec(text)?.[1]).toMatch(/^((hung|poison|hoard)-\w+,? ){5}and 1 more$/);
-      expect(await follow('list_consumers --all-vhosts', long)).toMatch(/hung-quorum\t80\tops\t[\d.]+\thung-quorum-2/);
+      expect(await follow('list_consumers --all-vhosts', long)).toMatch(/hung-quorum\tops\t[\d.]+\thung-quorum-2/);
     });
 
     test('a looping queue gets a dead letter exchange', async () => {

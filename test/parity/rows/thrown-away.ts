@@ -9,7 +9,7 @@ const emptying =
   'systemctl stop rabbitmq-server; find /var/lib/rabbitmq/mnesia -mindepth 1 -delete; systemctl start rabbitmq-server';
 /** Deletes the node's data, because a name that was changed on disk would break the next row. */
 const blankAgain = shell(3, emptying);
-/** A 4.0.5 node has sometimes exited by this point. The cause is unknown. */
+/** The next rows need the runtime, and that of a 4.0.5 node can have exited by this point. */
 const upAgain = shell(3, `rabbitmqctl -q ping >/dev/null || { ${emptying}; rabbitmqctl -q stop_app; }`);
 /** The third node in the first one's cluster, its application stopped. */
 const joined: readonly Step[] = [

@@ -41,7 +41,7 @@ it('shows the node order, a one-sentence summary and the final steps', () => {
 
 Versions:  RabbitMQ 4.0.5 → 4.0.9; Erlang unknown
 Time:      about 2 min, or 6 min on busy machines, plus the time to copy and synchronise large queues
-Outages:   2 node stops, one at a time; each disconnects that node's clients
+Downtime:  2 node stops, one at a time; each disconnects that node's clients
 Rollback:  A node can return to its old packages only until the new version has booted on it.
            Take a backup first: rabbitctl backup DIRECTORY
 Questions: The run asks before it starts, and before it enables the target's feature flags. --yes answers both.

@@ -25,7 +25,7 @@ export function describeFaults(kind: ClusterKind, among = allRows()): void {
         if (isSpoilt) await layBack();
         isSpoilt = true;
         expect(await runCase(lab(), row), `the transcript is in ${results}`).toEqual([]);
-        // After a partition, a cluster has been seen to start no shovel.
+        // After a partition, a cluster may start no shovel.
         isSpoilt = row.operation.changesHosts === true || row.fault === 'partition';
       });
   });

@@ -66,7 +66,7 @@ function nodeWarnings(
     !hasStatistics && 'statistics are disabled, so alarms, partitions and consumers were not checked',
     !hasStatistics &&
       !hasFeature(version, 'connection_lookup_across_nodes') &&
-      `RabbitMQ ${version} cannot close connections over HTTP without statistics: disconnect the clients yourself, or the run pauses in lock-out`,
+      `RabbitMQ ${version} cannot close connections over HTTP without statistics: disconnect the clients yourself, or the run pauses when the downtime begins`,
   ].flatMap((problem) => (problem === false ? [] : [{ level: 'warning', problem }]));
 }
 

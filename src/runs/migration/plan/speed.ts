@@ -25,7 +25,7 @@ export interface Speed {
   readonly roundTripSeconds: number;
 }
 
-/** docs/performance.md compares the predictions with measured outages. */
+/** The speed that a plan assumes unless `--measure` has measured the cluster. */
 export const referenceSpeed: Speed = {
   source: 'reference',
   messagesPerSecond: 8000,
