@@ -12,7 +12,7 @@ export default class CheckConfig extends BaseCommand<typeof CheckConfig> {
     lines: [rootSshTo('the node'), 'Linux namespaces, overlayfs and 1 GiB of available memory on its machine'],
   };
   static override onlyReads = true;
-  static override guide = 'docs/upgrade-checks.md';
+  static override guide = 'docs/restarts.md';
   static override readonly target = 'node';
   static override allNodes = true;
   static override readonly formatter = 'string';

@@ -58,7 +58,7 @@ function waysText(found: readonly Verdict[], { rollout = {}, keep, kept, cannotD
   const denying = cannotDeny
     ? '  This needs an upgrade to 3.13 first.'
     : isCelery
-      ? '  Only if no task ever waits, type the commands in docs/migration-reference.md#global-prefetch.'
+      ? '  Only if no task ever waits, type the commands in docs/upgrade-from-3.md#global-prefetch.'
       : settingsCommands([denyGlobalQos], rollout);
   return lines(
     `${isCelery ? 'Celery workers are connected, and they use' : 'Celery uses'} it by default. Choose one of these:`,

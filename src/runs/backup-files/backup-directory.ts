@@ -14,7 +14,7 @@ import { commandHere, commandToType } from '../../text/advice.ts';
 import { decodeText } from '../../text/text-input.ts';
 import type { DataPlaces } from './data-places.ts';
 
-/** The contents of a backup directory: a stable interface, versioned by `version` (docs/backup-reference.md). Holds no secrets. */
+/** The contents of a backup directory: a stable interface, versioned by `version` (docs/formats.md). Holds no secrets. */
 export interface Manifest {
   readonly format: 'rabbitctl-backup';
   /** 2 if a node had moved a part of its data, which a reader of version 1 would restore to the wrong place. */
