@@ -1,4 +1,4 @@
-// One line of a message file. docs/message-reference.md describes the format; a change of its meaning needs a new version.
+// One line of a message file. docs/formats.md describes the format; a change of its meaning needs a new version.
 import { isUtf8 } from 'node:buffer';
 import { DataError } from '../errors.ts';
 import type { HeaderTypes, Message, Properties } from './message.ts';

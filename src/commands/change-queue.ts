@@ -24,7 +24,7 @@ export default class ChangeQueue extends BaseCommand<typeof ChangeQueue> {
     lines: [httpTo('one node', 'administrator'), 'the plugin rabbitmq_shovel'],
   };
   static override risky = true;
-  static override guide = 'docs/change-queue.md';
+  static override guide = 'docs/queues.md';
   static override args = {
     name: naming('queue', withAction(words('the queue; or plan QUEUE; or status, resume, abort, history [RUN]'))),
   };

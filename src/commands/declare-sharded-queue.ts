@@ -24,7 +24,7 @@ export default class DeclareShardedQueue extends BaseCommand<typeof DeclareShard
     plugin: 'rabbitmq_consistent_hash_exchange',
     lines: [httpTo('one node', 'administrator')],
   };
-  static override guide = 'docs/shovels-and-shards.md';
+  static override guide = 'docs/definitions.md';
   static override args = shardedQueueArguments;
   static override flags = {
     vhost,

@@ -29,7 +29,7 @@ export default class DeclareShovel extends BaseCommand<typeof DeclareShovel> {
     'The command refuses a shovel that would lose the backlog of its source queue, because a destination in this cluster does not route the messages or has no room for them. It cannot check a destination on another broker. To move a backlog once, use `move-messages`.';
   static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_shovel' };
   static override hasData = false;
-  static override guide = 'docs/shovels-and-shards.md';
+  static override guide = 'docs/definitions.md';
   static override args = { name: text('name of the shovel') };
   static override flags = {
     'source-uri': uriOption('source, if it is not this virtual host'),

@@ -21,7 +21,7 @@ export default class DeclareUpstream extends BaseCommand<typeof DeclareUpstream>
   static override summary = 'Declares a federation upstream, from which exchanges and queues can receive messages';
   static override needs: Needs = { via: 'http', tag: 'policymaker', plugin: 'rabbitmq_federation' };
   static override hasData = false;
-  static override guide = 'docs/shovels-and-shards.md';
+  static override guide = 'docs/definitions.md';
   static override args = { name: text('name of the upstream') };
   static override flags = {
     uri: uriOption('upstream broker'),

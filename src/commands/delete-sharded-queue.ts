@@ -18,7 +18,7 @@ export default class DeleteShardedQueue extends BaseCommand<typeof DeleteSharded
     'Deletes the exchange, so stop the publishers first. The run then waits until the consumers have emptied the shards, and deletes them. Until the run has ended, `abort` declares all of it again. `plan` checks whether messages would be lost, and changes nothing.';
   static override needs: Needs = { via: 'cluster', tag: 'administrator', lines: [httpTo('one node', 'administrator')] };
   static override risky = true;
-  static override guide = 'docs/shovels-and-shards.md';
+  static override guide = 'docs/definitions.md';
   static override args = { ...shardedQueueArguments, name: naming('exchange', shardedQueueArguments.name) };
   static override flags = {
     vhost,

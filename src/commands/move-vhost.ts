@@ -23,7 +23,7 @@ export default class MoveVhost extends BaseCommand<typeof MoveVhost> {
     lines: [httpTo('one node of each cluster', 'administrator'), 'AMQP to one node of each cluster'],
   };
   static override risky = true;
-  static override guide = 'docs/move-to-another-cluster.md';
+  static override guide = 'docs/move.md';
   static override args = rollingArguments;
   static override flags = {
     vhost,

@@ -53,7 +53,7 @@ export function transformDefinitions(document: Fields, { names, targetVersion, d
   return result;
 }
 
-/** All but the first two have the names of rabbitmqadmin v2. docs/definitions-reference.md lists the differences. */
+/** All but the first two have the names of rabbitmqadmin v2. docs/definitions.md lists the differences. */
 const transformations = {
   convert_to_quorum_queues: convertExport,
   drop_mirroring: dropMirroring,

@@ -1,4 +1,4 @@
-// Whether a queue is empty. docs/migration-design.md explains what each question to the broker proves.
+// Whether a queue is empty. ARCHITECTURE.md explains what each question to the broker proves.
 
 import type { ManagementApi } from '../api/management-api.ts';
 import { getMessages } from '../api/messages.ts';

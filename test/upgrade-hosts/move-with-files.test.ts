@@ -18,8 +18,9 @@ import { publish } from '../lab/repository.ts';
 import { until } from '../lab/until.ts';
 import { withOwnLab } from '../lab/with-own-lab.ts';
 
-const page = readFileSync(new URL('../../docs/move-with-files.md', import.meta.url), 'utf8');
-const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, commands = '']) => commands);
+const page = readFileSync(new URL('../../docs/move.md', import.meta.url), 'utf8');
+const [, section = ''] = page.split('\n## Move with files\n');
+const blocks = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, commands = '']) => commands);
 
 const moved = [
   { name: 'orders', count: 3000, arguments: {} },
@@ -40,7 +41,7 @@ const declareDelay = (channel: Channel, name = 'delay') =>
     deadLetterRoutingKey: 'due',
   });
 
-withOwnLab({ suite: '3.13', hosts: 1, prefix: 'hom' }, 'docs/move-with-files.md', (lab) => {
+withOwnLab({ suite: '3.13', hosts: 1, prefix: 'hom' }, 'the move with files of docs/move.md', (lab) => {
   test('moves every message from 3.13.7 to 4.3', { timeout: 1_200_000 }, async ({ onTestFinished }) => {
     const [host] = lab().hosts as [LabHost];
     await installMissing(['jq'], reportToStderr);

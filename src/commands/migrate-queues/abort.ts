@@ -20,7 +20,7 @@ export default class MigrateQueuesAbort extends BaseCommand<typeof MigrateQueues
       'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
     ],
   };
-  static override guide = 'docs/migrate-queues.md';
+  static override guide = 'docs/queues.md';
   static override flags = {
     vhost: rabbitctlOnly(
       option('virtual host of a migration that lost its lock, or the source virtual host of run --into', 'p'),

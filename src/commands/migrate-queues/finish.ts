@@ -20,7 +20,7 @@ export default class MigrateQueuesFinish extends BaseCommand<typeof MigrateQueue
       'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
     ],
   };
-  static override guide = 'docs/migrate-queues.md';
+  static override guide = 'docs/queues.md';
   static override flags = {
     vhost,
     ...newRunFlags,

@@ -9,7 +9,7 @@ export default class MigrateQueuesHistory extends BaseCommand<typeof MigrateQueu
   static override description = 'Only reads. To see the steps of one run, give its id.';
   static override needs: Needs = { via: 'cluster', lines: ['the journals on this machine'] };
   static override onlyReads = true;
-  static override guide = 'docs/migrate-queues.md';
+  static override guide = 'docs/queues.md';
   static override args = { run: optional(text('a run id')) };
   static override readonly formatter = 'table';
   static override examples = ['# List the runs', 'rabbitctl -C prod migrate-queues history'];

@@ -19,7 +19,7 @@ export default class MigrateQueuesPlan extends BaseCommand<typeof MigrateQueuesP
       'with --measure: the plugin rabbitmq_shovel',
     ],
   };
-  static override guide = 'docs/migrate-queues.md';
+  static override guide = 'docs/queues.md';
   static override onlyReads = { unless: 'measure' };
   static override stopsGracefully = true;
   static override flags = {

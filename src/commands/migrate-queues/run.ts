@@ -22,7 +22,7 @@ export default class MigrateQueuesRun extends BaseCommand<typeof MigrateQueuesRu
       'the plugin rabbitmq_shovel; for a new virtual host, rabbitmq_federation too',
     ],
   };
-  static override guide = 'docs/migrate-queues.md';
+  static override guide = 'docs/queues.md';
   static override flags = {
     ...selectionFlags,
     vhost,

@@ -13,7 +13,7 @@ export default class MigrateQueuesStatus extends BaseCommand<typeof MigrateQueue
     lines: [httpTo('every node', 'administrator')],
   };
   static override onlyReads = true;
-  static override guide = 'docs/migrate-queues.md';
+  static override guide = 'docs/queues.md';
   // Per request.
   static override timeout = 60;
   static override examples = [

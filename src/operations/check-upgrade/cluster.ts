@@ -19,7 +19,7 @@ import { orPassed, unknown } from './report.ts';
 /** RabbitMQ supports every hop. */
 export function path(facts: Facts): readonly Verdict[] {
   const judged = judgePath(facts.running.at(-1) ?? facts.from, facts.hops, { khepri: hasKhepri(facts) });
-  const move = 'Check the value of --to, or move to another cluster: docs/move-to-another-cluster.md';
+  const move = 'Check the value of --to, or move to another cluster: docs/move.md';
   const update = 'Update rabbitctl, or read the release notes for this hop.';
   const found = judged.flatMap(({ to, verdict, blocker, untested, warnings }) =>
     blocker === undefined
