@@ -44,7 +44,7 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the README', () => {
       const outputs = await runAsNewUser(lines, place, [first, second]);
 
       expect(existsSync(join(place, 'home/.local/bin/rabbitctl'))).toBe(true);
-      const [connected, list, described, health, names] = outputs.filter((_, index) =>
+      const [connected, health, list, described, names] = outputs.filter((_, index) =>
         lines[index]?.startsWith('rabbitctl '),
       );
       expect(connected).toMatch(new RegExp(`${second.node} +works`));
@@ -61,10 +61,12 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the README', () => {
 
 function readmeLines(): readonly string[] {
   const sections = readFileSync(join(root, 'README.md'), 'utf8').split(/^## /m);
-  const section = sections.find((text) => text.startsWith('Install and run\n')) ?? '';
-  const blocks = [...section.matchAll(/^```\w+\n(.*?)^```/gms)];
-  if (blocks.length === 0) throw new Error('README.md has no commands under "Install and run"');
-  return blocks.flatMap(([, block = '']) => block.split('\n')).filter((line) => line !== '');
+  return ['Install and run', 'Look at queues'].flatMap((title) => {
+    const section = sections.find((text) => text.startsWith(`${title}\n`)) ?? '';
+    const [, block] = /^```\w+\n(.*?)\n```/ms.exec(section) ?? [];
+    if (block === undefined) throw new Error(`README.md has no commands under "${title}"`);
+    return block.split('\n');
+  });
 }
 
 /** The user gets only the rights that the README asks for. */

@@ -51,13 +51,14 @@ async function takePictures({ hosts, username, password }: Lab): Promise<void> {
     const plan = () => operator.run('rolling-upgrade', 'plan', '--to', '4.2.5');
     await until('the plan to pass', async () => (await plan()).code === 0, { seconds: 180, every: 3000 });
     const watch = new Screen(operator, ['watch']);
-    const upgrade = new Screen(operator, ['rolling-upgrade', '--to', '4.2.5', '--skip-trial', '--yes']);
+    const upgrade = new Screen(operator, ['rolling-upgrade', '--to', '4.2.5', '--yes']);
     await upgrade.shows(/1 of 3 done[\s\S]*▸ \S+ +install/);
-    save('upgrade', upgrade, 'A rolling upgrade from RabbitMQ 3.13.7 to 4.2.5');
     await watch.shows(/2 of 3 nodes up/);
     save('watch', watch, 'rabbitctl watch while a node is down for an upgrade');
     watch.type('q');
     if ((await upgrade.ended) !== 0) throw new Error(`the upgrade failed:\n${upgrade.text}`);
+    const summary = /^(\$ |Versions:|Downtime:|rolling-upgrade of .* done|\s*✓|Done|It took)/;
+    save('upgrade', upgrade, 'A finished rolling upgrade from RabbitMQ 3.13.7 to 4.2.5', summary);
   } finally {
     await traffic.stop();
   }
@@ -68,7 +69,7 @@ async function takePictures({ hosts, username, password }: Lab): Promise<void> {
   save('health', health, 'rabbitctl health while a node is down');
 }
 
-function save(name: string, { terminal }: Screen, title: string): void {
-  writeFileSync(new URL(`../../docs/pictures/${name}.svg`, import.meta.url), svgOf(terminal, title));
+function save(name: string, { terminal }: Screen, title: string, excerpt?: RegExp): void {
+  writeFileSync(new URL(`../../docs/pictures/${name}.svg`, import.meta.url), svgOf(terminal, title, excerpt));
   process.stderr.write(`docs/pictures/${name}.svg\n`);
 }

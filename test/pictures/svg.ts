@@ -6,19 +6,24 @@ const [background, foreground] = ['#1c2128', '#d1d7e0'];
 /** The eight ANSI colours. Their bright forms look the same. */
 const palette = ['#768390', '#f47067', '#6bc46d', '#daaa3f', '#6cb6ff', '#dcbdfb', '#56d4dd', foreground];
 
-/** Draws the terminal with its scrollback. Several empty lines become one. */
-export function svgOf({ buffer: { active }, cols }: Terminal, title: string): string {
+/** Draws the terminal with its scrollback, or only the lines that match `excerpt`. Several empty lines become one. */
+export function svgOf({ buffer: { active }, cols }: Terminal, title: string, excerpt = /^/): string {
   const all = Array.from({ length: active.length }, (_, row) => active.getLine(row) as IBufferLine);
   const isEmpty = (line?: IBufferLine) => line?.translateToString(true).trim() === '';
   const used = all.slice(0, all.findLastIndex((line) => !isEmpty(line)) + 1);
-  const lines = used.filter((line, row) => !(isEmpty(line) && isEmpty(used[row - 1])));
+  const whole = used.filter((line, row) => !(isEmpty(line) && isEmpty(used[row - 1])));
+  const isShown = (line?: IBufferLine) => excerpt.test(line?.translateToString(true) ?? '');
+  const lines = whole.flatMap((line, row) => {
+    if (isShown(line)) return [runsOf(line)];
+    return isShown(whole[row - 1]) ? [isEmpty(line) && isShown(whole[row + 1]) ? [] : [omission]] : [];
+  });
   const [width, height] = [cols * cell.width + 2 * margin, lines.length * cell.height + 2 * margin];
   const font = `font-family="'DejaVu Sans Mono',Menlo,Consolas,monospace" font-size="14"`;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" ${font} xml:space="preserve">`,
     `<title>${escaped(title)}</title>`,
     `<rect width="100%" height="100%" rx="8" fill="${background}"/>`,
-    ...lines.flatMap((line, row) => runsOf(line).map((run) => drawRun(run, margin + row * cell.height))),
+    ...lines.flatMap((runs, row) => runs.map((run) => drawRun(run, margin + row * cell.height))),
     '</svg>\n',
   ].join('\n');
 }
@@ -30,6 +35,8 @@ interface Run {
   readonly isInverse: boolean;
   text: string;
 }
+
+const omission: Run = { column: 0, style: `fill="${palette[0]}"`, isInverse: false, text: '…' };
 
 function runsOf(line: IBufferLine): readonly Run[] {
   const runs: Run[] = [];
