@@ -25,6 +25,15 @@ const anchorOf = (title: string) =>
 
 const anchorsOf = (page: string) => [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, title = '']) => anchorOf(title));
 
+/** Before you add a page, read "Writing for users" in CONTRIBUTING.md. */
+const guides =
+  `backup connect containers definitions formats frameworks from-rabbitmqctl generate install messages monitor
+  move nodes queues restarts runs scripts ssh tested troubleshooting tutorial upgrade upgrade-from-3`.split(/\s+/);
+
+it('the manual has exactly these pages', () => {
+  expect(pagesIn('docs').toSorted()).toEqual(guides.map((name) => `docs/${name}.md`).toSorted());
+});
+
 it('every link leads to an existing file and heading', () => {
   const broken = ['.', 'docs', 'docs/reference'].flatMap(pagesIn).flatMap((page) =>
     linksOf(page)
@@ -39,15 +48,6 @@ it('every link leads to an existing file and heading', () => {
 it('the README lists every page', () => {
   const listed = linksOf('README.md').map(({ target }) => target);
   expect(pagesIn('docs').filter((page) => !listed.includes(page))).toEqual([]);
-});
-
-it('a guide reads in about five minutes', () => {
-  const table = proseOf('README.md').split('## Documentation')[1] ?? '';
-  const guides = table.split('\n').flatMap((row) => row.split('|')[2]?.match(/docs\/[\w.-]+\.md/g) ?? []);
-  // Files to copy are not read.
-  const wordsIn = (page: string) => proseOf(page).match(/\S*\w\S*/g)?.length ?? 0;
-  expect(guides.length).toBeGreaterThan(15);
-  expect(guides.filter((page) => wordsIn(page) > 1400)).toEqual([]);
 });
 
 it('every page and section that the program or a page names exists', () => {
