@@ -22,7 +22,7 @@ export default class Completion extends BaseCommand<typeof Completion> {
   static override needs: Needs = { via: 'local' };
   // A link with the name of a node tool may be the only rabbitctl on the PATH.
   static override inEveryTool = true;
-  static override guide = 'docs/installation.md';
+  static override guide = 'docs/install.md';
   static override args = { shell };
   static override examples = [
     'eval "$(rabbitctl completion bash)"',

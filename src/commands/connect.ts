@@ -23,7 +23,7 @@ export default class Connect extends BaseCommand<typeof Connect> {
   static override hasData = false;
   static override takesOutput = false;
   static override showsDryRun = true;
-  static override guide = 'docs/configuration.md';
+  static override guide = 'docs/connect.md';
   static readonly explainsLogin = true;
   static override args = {
     address: optional(text('URL of the management UI, or a host name; default: --url or RABBITCTL_URL')),

@@ -15,7 +15,7 @@ export default class DescribeQueue extends BaseCommand<typeof DescribeQueue> {
   static override summary =
     'Shows one queue: replicas, rates, the origin of each setting, bindings, dead letters, consumers and health';
   static override needs: Needs = { via: 'http', tag: 'monitoring' };
-  static override guide = 'docs/describe.md';
+  static override guide = 'docs/monitor.md';
   static override repeatable = true;
   // Per request: the statistics wait for a frozen node, and what does not arrive is shown as unknown.
   static override timeout = 10;

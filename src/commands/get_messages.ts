@@ -22,7 +22,7 @@ export default class GetMessages extends BaseCommand<typeof GetMessages> {
     'Requeued messages are marked as redelivered, which can count against the delivery limit of a quorum queue. The command refuses to requeue a message that would pass that limit. If it cannot ask the node tool, it publishes a copy of such a message to the end of the queue. An --ack-mode that ends in requeue_false removes the messages for good. `peek` shows a message of a quorum queue without fetching it.';
   static override needs: Needs = { via: 'http', tag: 'management' };
   static override waits = true;
-  static override guide = 'docs/describe.md';
+  static override guide = 'docs/monitor.md';
   static override readonly formatter = 'table';
   static override args = { queue: text('name of the queue') };
   static override flags = {

@@ -68,7 +68,7 @@ export default class Health extends BaseCommand<typeof Health> {
   static override onlyReads = { unless: 'probe' };
   static override waits = { with: 'every' };
   static override stopsGracefully = true;
-  static override guide = 'docs/health.md';
+  static override guide = 'docs/monitor.md';
   static override flags = {
     nagios: rabbitctlOnly(flag('print one line in Nagios plugin format')),
     details: rabbitctlOnly(

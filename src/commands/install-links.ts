@@ -14,7 +14,7 @@ export default class InstallLinks extends BaseCommand<typeof InstallLinks> {
     "Creates links named after RabbitMQ's CLI tools, so that they work on this machine as on a node";
   static override needs: Needs = { via: 'local' };
   static override hasData = false;
-  static override guide = 'docs/terminal-reference.md';
+  static override guide = 'docs/from-rabbitmqctl.md';
   static override args = {
     dir: { ...text('directory for the links; put it on the PATH before any installed RabbitMQ tools') },
   };

@@ -10,7 +10,7 @@ export default class ListClusters extends ListCommand<typeof ListClusters> {
   static override readonly section = 'help';
   static override summary = 'Lists the clusters of the config file, and says which one is in use and why';
   static override needs: Needs = { via: 'local' };
-  static override guide = 'docs/configuration.md';
+  static override guide = 'docs/connect.md';
   static override readonly formatter = 'table';
   static override examples = ['rabbitctl list_clusters'];
 

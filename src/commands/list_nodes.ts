@@ -17,7 +17,7 @@ export default class ListNodes extends ListCommand<typeof ListNodes> {
   static override readonly section = 'cluster_management';
   static override summary = 'Lists the nodes with their state, version, memory, disk, connections, leaders and alarms';
   static override needs: Needs = { via: 'http', tag: 'monitoring' };
-  static override guide = 'docs/describe.md';
+  static override guide = 'docs/monitor.md';
   static override wideColumns = all.join(' ');
   static override readonly formatter = 'table';
   // Per request: the statistics wait for a frozen node, and what does not arrive is shown as unknown.

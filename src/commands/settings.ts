@@ -11,7 +11,7 @@ export default class Settings extends BaseCommand<typeof Settings> {
   static override summary = 'Shows each setting and where it came from; --import converts a rabbitmqadmin.conf';
   static override needs: Needs = { via: 'local' };
   static override onlyReads = true;
-  static override guide = 'docs/configuration.md';
+  static override guide = 'docs/connect.md';
   static override readonly formatter = 'table';
   static override returnsRows = true;
   static override paged = true;

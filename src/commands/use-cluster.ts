@@ -12,7 +12,7 @@ export default class UseCluster extends BaseCommand<typeof UseCluster> {
   static override needs: Needs = { via: 'local' };
   static override hasData = false;
   static override takesOutput = false;
-  static override guide = 'docs/configuration.md';
+  static override guide = 'docs/connect.md';
   static override args = { cluster: text('name of the cluster in the config file') };
   static override examples = ['rabbitctl use-cluster prod'];
 

@@ -46,7 +46,7 @@ export default class Watch extends BaseCommand<typeof Watch> {
   static override summary =
     'Shows a cluster live: nodes, rates, longest queues, alarms, events; if piped, one JSON line per interval';
   static override needs: Needs = { via: 'cluster', tag: 'monitoring', lines: [httpTo('the nodes', 'monitoring')] };
-  static override guide = 'docs/health.md';
+  static override guide = 'docs/monitor.md';
   static override flags = {
     interval: duration('time between updates: 5, 500ms, 1m; default 2 seconds', 2000),
     for: duration('stop after this duration: 90s, 15m, 1h', undefined),

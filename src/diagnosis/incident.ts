@@ -1,7 +1,7 @@
 import type { Finding } from '../checks/finding.ts';
 import { lines } from '../text/advice.ts';
 
-/** docs/incidents.md has a section for each. */
+/** docs/troubleshooting.md has a section for each. */
 export type Cause =
   | 'paused'
   | 'cut-off'

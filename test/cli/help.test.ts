@@ -128,13 +128,13 @@ describe('the guide', () => {
     const place = realpathSync(mkdtempSync(join(tmpdir(), 'rabbitctl-guide-')));
     for (const folder of ['bin', 'docs', 'share/doc/rabbitctl/docs'])
       mkdirSync(join(place, folder), { recursive: true });
-    for (const file of ['bin/rabbitctl', 'docs/health.md', 'share/doc/rabbitctl/docs/health.md'])
+    for (const file of ['bin/rabbitctl', 'docs/monitor.md', 'share/doc/rabbitctl/docs/monitor.md'])
       writeFileSync(join(place, file), '');
     const program = join(place, 'bin/rabbitctl');
     const node = { argv: ['node', program], execPath: '/usr/bin/node', versions: {} } as unknown as NodeJS.Process;
     const bun = { argv: [], execPath: program, versions: { bun: '1' } } as unknown as NodeJS.Process;
-    expect(locateGuide('docs/health.md', node)).toBe(`${place}/docs/health.md`);
-    expect(locateGuide('docs/health.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/health.md`);
+    expect(locateGuide('docs/monitor.md', node)).toBe(`${place}/docs/monitor.md`);
+    expect(locateGuide('docs/monitor.md', bun)).toBe(`${place}/share/doc/rabbitctl/docs/monitor.md`);
     expect(locateGuide('docs/runs.md', bun)).toBe("docs/runs.md in rabbitctl's sources");
     expect(locateGuide('https://www.rabbitmq.com/docs/cli', bun)).toBe('https://www.rabbitmq.com/docs/cli');
   });

@@ -33,10 +33,9 @@ it.each(configs)('$page, line $line: the config file is accepted without a warni
   expect(config.clusters.size).toBeGreaterThan(0);
 });
 
-describe('the guides to containers', () => {
-  const guides = ['docs/compose.md', 'docs/kubernetes.md'];
-  const [compose = '', set = ''] = guides.map((page) => blocksOf(page, 'yaml')[0]?.text);
-  const [forCompose, forSet] = guides.map((page) => blocksOf(page, 'toml')[0]);
+describe('the guide to containers', () => {
+  const [compose = '', set = ''] = blocksOf('docs/containers.md', 'yaml').map(({ text }) => text);
+  const [forCompose, forSet] = blocksOf('docs/containers.md', 'toml').filter(({ text }) => text.includes('[clusters.'));
   const nodeOf = async (block: Block | undefined, node: string) => {
     const machine = { hostname: 'lap', user: 'ops' };
     const config = await read(block as Block);

@@ -86,7 +86,7 @@ withLab('trixie', 'sudoers lines of docs/ssh.md', (lab: () => Lab) => {
   const refused = /sudo on .* (does not allow|requires a password)/;
 
   test('the page has a line for each group', () => {
-    expect([...sudoersLines.keys()]).toEqual([...groups, 'rolling']);
+    expect([...sudoersLines.keys()]).toEqual(['rolling', ...groups]);
   });
 
   describe.each(groups)('%s', (group) => {

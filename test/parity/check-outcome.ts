@@ -126,7 +126,7 @@ const linesOf = (stderr: string): string[] =>
     .map((line) => line.replace(/^Error:/, '').trim())
     .filter((line) => line !== '');
 
-/** Whether rabbitctl refused at a limit that docs/connection-reference.md states for the node tool. */
+/** Whether rabbitctl refused because the node tool cannot take this input. */
 function needsLogin({ argv }: Row, stderr: string): boolean {
   if (argv[0] === 'import_definitions') return stderr.includes('can only read files on the node');
   return (argv.includes('--formatter') || argv.includes('--')) && stderr.includes('reads a password from stdin only');

@@ -50,8 +50,8 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the npm package', { timeout }, () =>
     await smokeTest(await install('git', `git+file://${repository}`));
   });
 
-  it.runIf(runsTier('all'))('works when installed globally from a git URL, as docs/installation.md says', async () => {
-    const page = readFileSync(join(repository, 'docs/installation.md'), 'utf8');
+  it.runIf(runsTier('all'))('works when installed globally from a git URL, as docs/install.md says', async () => {
+    const page = readFileSync(join(repository, 'docs/install.md'), 'utf8');
     const [line = 'false'] = /^npm install -g .*git\+URL.*/m.exec(page) ?? [];
     const prefix = mkdtempSync(join(place, 'global-'));
     const script = `cd "$0" && export npm_config_prefix="$0" && ${line.replace('git+URL', '"$1"')}`;

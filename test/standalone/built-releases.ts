@@ -24,7 +24,7 @@ export async function committedSources(place: string): Promise<string> {
   return repository;
 }
 
-/** Builds all release files as docs/installation.md describes, in a clone of `repository` in `place`, with this umask. */
+/** Builds all release files as docs/install.md describes, in a clone of `repository` in `place`, with this umask. */
 export async function buildReleases(repository: string, place: string, umask: string): Promise<Releases> {
   const clone = await cloneOf(repository, place, umask);
   await run(as(umask, ['npm', '--prefix', clone, 'run', 'build:release', '--', 'x64']), { deadline: 640 });

@@ -10,7 +10,7 @@ import { withLab } from '../lab/with-lab.ts';
 import { buildReleases, committedSources, type Releases } from './built-releases.ts';
 import { testInContainer } from './in-container.ts';
 
-// The release files, built as docs/installation.md describes, must work without this tree and be reproducible.
+// The release files, built as docs/install.md describes, must work without this tree and be reproducible.
 
 const client = /^\d+\.\d+\.\d+\ncommit: [0-9a-f]{40}\nbuild: /;
 

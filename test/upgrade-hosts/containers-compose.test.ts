@@ -1,11 +1,11 @@
-// Follows docs/compose.md on a real Docker Engine. The tests build on each other.
+// Follows docs/containers.md on a real Docker Engine. The tests build on each other.
 import { expect, test } from 'vitest';
 import { documentedBlock } from '../hosts/documented-block.ts';
 import { imageVersions, withContainerLab } from '../lab/container-lab.ts';
 import { until } from '../lab/until.ts';
 import { expectReplicas, labFile, repairAdvice, typed, withClient } from './pods.ts';
 
-const block = (part: string): string => documentedBlock('compose.md', part);
+const block = (part: string): string => documentedBlock('containers.md', part);
 
 const machineWords = /\b(SSH|sudo|apt|dnf|systemd|systemctl|journalctl)\b/;
 

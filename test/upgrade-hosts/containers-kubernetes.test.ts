@@ -1,4 +1,4 @@
-// Follows docs/kubernetes.md on a real Kubernetes. The tests build on each other.
+// Follows docs/containers.md on a real Kubernetes. The tests build on each other.
 import { expect, test } from 'vitest';
 import { imageVersions, withContainerLab } from '../lab/container-lab.ts';
 import { until } from '../lab/until.ts';

@@ -1,4 +1,4 @@
-// What the sweeps in containers share: the blocks of docs/kubernetes.md, and clients that count their messages.
+// What the sweeps in containers share: the blocks of docs/containers.md, and clients that count their messages.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -9,7 +9,7 @@ import { outputOf } from '../hosts/states.ts';
 import type { ContainerLab } from '../lab/container-lab.ts';
 import { until } from '../lab/until.ts';
 
-export const block = (part: string): string => documentedBlock('kubernetes.md', part);
+export const block = (part: string): string => documentedBlock('containers.md', part);
 
 export const labFile = (name: string): string => fileURLToPath(new URL(`../lab/containers/${name}`, import.meta.url));
 

@@ -138,7 +138,7 @@ function forwardError({ cli, name }: Container, port: number, stderr: string, co
   if (code === 127) return new MissingProgram(`${cli[0]} is not installed, and port_forward needs it`);
   if (/forbidden|unauthorized|must be logged in/i.test(stderr)) {
     return new NotPermitted(`Kubernetes refuses a port-forward to pod ${name}: ${said}`, {
-      hint: 'You need the rights to get pods and to create pods/portforward: docs/kubernetes.md',
+      hint: 'You need the rights to get pods and to create pods/portforward: docs/containers.md',
     });
   }
   if (/error forwarding port.*connection refused/.test(stderr))

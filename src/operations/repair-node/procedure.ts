@@ -39,10 +39,10 @@ export const repairNode: Procedure = {
       return { words: `${name} stays in service\n${rebuildWarning}`, go: async () => {} };
     const member = memberNamed(engine, name);
     const found = member && (await findData(member, engine.run));
-    const data = found?.isSetAside ? `its old data stays in ${found.aside}` : 'its data has not been set aside';
+    const data = found?.isSetAside ? `Its old data stays in ${found.aside}.` : 'Its data has not been set aside.';
     const warning =
       remedyOf(engine) === 'rejoin' ? `\n${rejoinWarning}` : rebuilds(engine) ? `\n${rebuildWarning}` : '';
-    return { words: `${name} is neither started nor stopped; ${data}${warning}`, go: async () => {} };
+    return { words: `The abort does not start or stop ${name}. ${data}${warning}`, go: async () => {} };
   },
   stateAfterAbort: async (engine, node) => {
     const { runs } = await readJoinFacts(joiningNodeContext(engine, node));

@@ -164,7 +164,7 @@ export function rebuildBlockers(queues: readonly QueueCopies[], node: string, is
   if (needy[0] !== undefined) {
     const status = commandToType('quorum_status', [needy[0].name], { vhost: needy[0].vhost });
     const problem = `the other replicas of these queues have no majority: ${titles(needy)}`;
-    const advice = `Bring those replicas back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/incidents.md.`;
+    const advice = `Bring those replicas back first. To see them: ${status}\nIf they cannot return, see "A queue without a majority" in docs/troubleshooting.md.`;
     found.push({ level: 'blocker', node, problem, advice });
   }
   if (sole[0] === undefined) return found;

@@ -91,7 +91,7 @@ function survivorBlockers({ name, machine, unseen }: NodeFacts, version: string 
   if (version && hasFeature(version, 'repair_of_lost_majority')) return [];
   return blocker(
     `--gone needs RabbitMQ 3.13 or later, and its version is ${version || 'unknown'}`,
-    'See "A lost majority" in docs/incidents.md',
+    'See "A lost majority" in docs/troubleshooting.md',
   );
 }
 
@@ -128,7 +128,7 @@ function cookieBlockers(
 
 function lostQueues(queues: readonly QueueCopies[] | undefined, node: string, version = ''): readonly RunFinding[] {
   const mirrors = hasFeature(version, 'mirrored_queues')
-    ? '. A mirror that was not promoted is no copy: see "A lost majority" in docs/incidents.md'
+    ? '. A mirror that was not promoted is no copy: see "A lost majority" in docs/troubleshooting.md'
     : '';
   if (queues === undefined)
     return [

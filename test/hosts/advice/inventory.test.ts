@@ -8,7 +8,7 @@ import { asAdministrator } from '../as-administrator.ts';
 import { outputOf, toolSays } from '../states.ts';
 import { adviceFollower, health } from './follow.ts';
 
-const incidents = readFileSync(new URL('../../../docs/incidents.md', import.meta.url), 'utf8');
+const incidents = readFileSync(new URL('../../../docs/troubleshooting.md', import.meta.url), 'utf8');
 const stopOldReplica = /eval '([^']*ra:stop_server[^']*)'/.exec(incidents)?.[1] ?? 'not_in_the_manual:fail().';
 
 withLab('4.2', 'the advice of health about what is declared and what runs', (lab) => {

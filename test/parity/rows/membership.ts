@@ -4,7 +4,7 @@ import { ctl, get, type Row, type Step, shell, type ToolStep } from '../row.ts';
 const on = (host: number, ...run: string[]): ToolStep => ({ run, host });
 const running = ctl('eval', 'rabbit:is_running().');
 const members = on(1, 'cluster_status', '--formatter', 'json');
-/** On 4.2, a reset leaves Ra running, and a join then deletes its open files (docs/incidents.md). */
+/** On 4.2, a reset leaves Ra running, and a join then deletes its open files (docs/troubleshooting.md). */
 const stopRa = 'lists:prefix("4.2.", rabbit_misc:version()) andalso [application:stop(A) || A <- [khepri, ra]].';
 export const afterReset = (host: number): Step => on(host, 'eval', stopRa);
 const blank: readonly Step[] = [on(2, 'stop_app'), on(2, 'reset'), afterReset(2)];
