@@ -4,6 +4,7 @@ import { isWorse, type Threshold, type ThresholdName, thresholds } from '../conf
 import type { CliError } from '../errors.ts';
 import { visible } from '../format/visible.ts';
 import { joinFirst } from '../text/first-few.ts';
+import type { healthChecks, healthNotes } from './health-checks.ts';
 
 /** Why a member gives no answer of its own. `indirect`: this client cannot address it, as behind a load balancer. */
 export type Obstacle = 'booting' | 'down' | 'indirect' | 'silent';
@@ -57,10 +58,10 @@ export const checkNeeds = {
   clock: ['booting', 'indirect'],
   queues: 'any-node',
   consumers: 'any-node',
-} satisfies Record<string, Need>;
+} satisfies Record<Exclude<CheckName, 'probe' | 'access'>, Need>;
 
 /** `probe` runs only with its option, after all others. `access` reports what the others could not see. */
-export type CheckName = keyof typeof checkNeeds | 'probe' | 'access';
+export type CheckName = keyof typeof healthChecks;
 export const checkNames = Object.keys(checkNeeds) as readonly (keyof typeof checkNeeds)[];
 
 /** From best to worst. */
@@ -203,7 +204,7 @@ export interface NotChecked {
 
 /** A remark of `health` that changes neither its level nor its exit code. */
 export interface HealthNote extends Finding<'ok'> {
-  readonly check: CheckName | 'policies' | 'unreplicated' | 'refused';
+  readonly check: CheckName | keyof typeof healthNotes;
   readonly advice: string;
 }
 

@@ -9,7 +9,7 @@ export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
   static override readonly section = 'help';
   static override summary = "Prints the JSON Schema of a command's --output json";
   static override needs: Needs = { via: 'local' };
-  static override guide = 'docs/scripts.md';
+  static override guide = 'docs/reference/json.md';
   static override args = {
     command: text('name of the command'),
     subcommand: optional(text('second word of a command such as plugins list')),
@@ -36,7 +36,9 @@ export default class OutputSchema extends BaseCommand<typeof OutputSchema> {
       });
     }
     const command = await createCommandTable(this.config).load(name);
-    const schema = (await import('../output/catalogue.ts')).outputSchema(command, flags.part);
+    const { outputSchema } = await import('../output/catalogue.ts');
+    const { describeSchema } = await import('../output/describe-schema.ts');
+    const schema = describeSchema(outputSchema(command, flags.part));
     return value(outputFormat === 'json' ? schema : JSON.stringify(schema, null, 2));
   }
 }

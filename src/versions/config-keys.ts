@@ -16,6 +16,7 @@ const under = (prefixes: readonly string[], ...names: readonly string[]): readon
 const blocker = (span: VersionSpan, keys: readonly string[], problem: string): ConfigRule => ({
   ...span,
   key: keyPattern(keys),
+  names: keys,
   level: 'blocker',
   problem,
   source: `schemas of v${span.since}`,
@@ -134,24 +135,24 @@ export const schemaRules: readonly ConfigRule[] = [
 /** Keys whose value is a path, and what the broker requires of that file in order to boot. */
 export interface FileRule extends VersionSpan {
   readonly key: RegExp;
+  readonly names: readonly string[];
   readonly requires: 'readable' | 'pem';
 }
 
+const fileRule = (since: string, requires: FileRule['requires'], names: readonly string[]): FileRule => ({
+  since,
+  requires,
+  names,
+  key: keyPattern(names),
+});
+
 /** The strictest rule comes first. */
 export const fileRules: readonly FileRule[] = [
-  {
-    since: '4.3.0',
-    requires: 'pem',
-    key: keyPattern([
-      ...under([...tlsOptions, 'cluster_formation.k8s.tls'], 'cacertfile', 'certfile', 'keyfile'),
-      ...under(['management', 'prometheus', 'web_mqtt', 'web_stomp'], 'ssl.cacertfile', 'ssl.certfile', 'ssl.keyfile'),
-      ...under(['auth_oauth2', 'auth_oauth2.oauth_providers.$name'], 'https.cacertfile', 'signing_keys.$id'),
-      'cluster_formation.k8s.cert_path',
-    ]),
-  },
-  {
-    since: '3.13.2',
-    requires: 'readable',
-    key: keyPattern(under(['cluster_formation.k8s'], 'cert_path', 'namespace_path', 'token_path')),
-  },
+  fileRule('4.3.0', 'pem', [
+    ...under([...tlsOptions, 'cluster_formation.k8s.tls'], 'cacertfile', 'certfile', 'keyfile'),
+    ...under(['management', 'prometheus', 'web_mqtt', 'web_stomp'], 'ssl.cacertfile', 'ssl.certfile', 'ssl.keyfile'),
+    ...under(['auth_oauth2', 'auth_oauth2.oauth_providers.$name'], 'https.cacertfile', 'signing_keys.$id'),
+    'cluster_formation.k8s.cert_path',
+  ]),
+  fileRule('3.13.2', 'readable', under(['cluster_formation.k8s'], 'cert_path', 'namespace_path', 'token_path')),
 ];

@@ -12,6 +12,7 @@ export const configRules: readonly (ConfigRule & ConfigChange)[] = [
   {
     since: '3.13.0',
     key: /^rabbitmq_mqtt\.subscription_ttl$/,
+    names: ['rabbitmq_mqtt.subscription_ttl'],
     level: 'warning',
     problem: 'has no effect any more',
     advice: 'use max_session_expiry_interval_seconds, in seconds',
@@ -22,6 +23,7 @@ export const configRules: readonly (ConfigRule & ConfigChange)[] = [
     level: 'warning',
     when: (value) => value === 'true',
     key: /^(auth_ldap|rabbitmq_auth_backend_ldap)\.use_(ssl|starttls)$/,
+    names: ['auth_ldap.use_ssl', 'auth_ldap.use_starttls'],
     problem: 'is on: with Erlang 26 the certificate of the LDAP server is verified unless verification is disabled',
     source: 'release notes 3.13.0',
   },
@@ -29,12 +31,19 @@ export const configRules: readonly (ConfigRule & ConfigChange)[] = [
     since: '4.0.0',
     level: 'warning',
     key: /^(rabbitmq_mqtt\.default_(user|pass)|rabbitmq_amqp1_0\.[^.]+|rabbit\.cluster_formation\.randomized_startup_delay_range)$/,
+    names: [
+      'rabbitmq_mqtt.default_user',
+      'rabbitmq_mqtt.default_pass',
+      'rabbitmq_amqp1_0.*',
+      'rabbit.cluster_formation.randomized_startup_delay_range',
+    ],
     problem: 'has no effect any more',
     source: 'release notes 4.0.1; schemas of v3.13.7 and v4.0.1',
   },
   {
     since: '4.1.0',
     key: /^(rabbit\.)?frame_max$/,
+    names: ['frame_max'],
     level: 'blocker',
     when: (value) => isBelow(value, 8192),
     problem: 'is below 8192: every AMQP 0-9-1 client would be refused',
@@ -45,6 +54,7 @@ export const configRules: readonly (ConfigRule & ConfigChange)[] = [
     level: 'warning',
     when: (value) => !/^(rabbit_auth_backend_)?internal$/.test(value),
     key: /^auth_backends\.\d+(\.auth[nz])?$/,
+    names: ['auth_backends.*'],
     problem:
       'may name a plugin backend: it is dropped unless that plugin is enabled, and the broker does not boot if no backend is left',
     source: 'release notes 4.2.0; rabbit_access_control.erl of v4.2.0',
@@ -52,6 +62,7 @@ export const configRules: readonly (ConfigRule & ConfigChange)[] = [
   {
     since: '4.2.0',
     key: /^rabbit\.auth_backends$/,
+    names: ['rabbit.auth_backends'],
     level: 'warning',
     when: (value) => value !== '[rabbit_auth_backend_internal]',
     problem:
@@ -61,6 +72,7 @@ export const configRules: readonly (ConfigRule & ConfigChange)[] = [
   {
     since: '4.3.0',
     key: /^(rabbit\.)?cluster_partition_handling(\.|$)/,
+    names: ['cluster_partition_handling'],
     level: 'warning',
     problem: 'has no effect any more: Raft handles partitions',
     source: 'release notes 4.3.0',
@@ -126,7 +138,7 @@ export const pluginsOf = (enabledPlugins: string): readonly string[] =>
   [...enabledPlugins.replaceAll(/%.*/g, '').matchAll(/'([^']+)'|\w+/g)].map(([name, quoted]) => quoted ?? name);
 
 export const pluginChangesBetween = (from: string, to: string): readonly PluginChange[] =>
-  changes.filter((change) => entersSpan(change, from, to));
+  pluginChanges.filter((change) => entersSpan(change, from, to));
 
 interface PluginChange extends ConfigChange, VersionSpan {
   readonly plugin: string;
@@ -134,7 +146,7 @@ interface PluginChange extends ConfigChange, VersionSpan {
   readonly ends?: true;
 }
 
-const changes: readonly PluginChange[] = [
+export const pluginChanges: readonly PluginChange[] = [
   {
     plugin: 'rabbitmq_amqp1_0',
     since: '4.0.0',
@@ -245,7 +257,11 @@ export const shippedPlugins: ReadonlySet<string> = new Set([
 ]);
 
 /** The MQTT plugin checks its packet size at boot. */
-export const mqttPacketLimit = { since: '4.1.0' };
+export const mqttPacketLimit = {
+  since: '4.1.0',
+  name: 'mqtt.max_packet_size_authenticated',
+  problem: 'is above max_message_size, and the MQTT plugin does not start with it',
+};
 
 /** Plugins can no longer use Mnesia. */
 export const withoutMnesia = { since: '4.3.0' };

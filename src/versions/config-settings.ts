@@ -11,6 +11,8 @@ export interface Setting {
 export interface ConfigRule extends VersionSpan {
   /** The dotted name: `frame_max` in rabbitmq.conf, `rabbit.frame_max` in advanced.config. */
   readonly key: RegExp;
+  /** The keys as docs/reference/versions.md lists them. */
+  readonly names: readonly string[];
   /** Selects the values that the target version `to` treats differently. Default: all. */
   readonly when?: (value: string, to: string) => boolean;
   readonly level: 'blocker' | 'warning';

@@ -1,4 +1,4 @@
-import { compareVersions, gainsFeature, hasFeature, isAtLeast, seriesOf } from './capabilities.ts';
+import { compareVersions, features, hasFeature, isAtLeast, seriesOf } from './capabilities.ts';
 
 export type PathVerdict =
   /** A rolling upgrade is supported. Includes upgrades within a series and to a higher package revision of the same version. */
@@ -21,7 +21,7 @@ export interface PathFacts {
  * version-3.13's), release notes 3.8.0, 3.9.0, 3.10.0, 3.11.0, 3.12.0, 3.13.0, 4.0.1, 4.1.0, 4.2.0, 4.3.0, and the guide
  * rolling-upgrade of 4.4.
  */
-const hops: Readonly<Record<string, readonly string[]>> = {
+export const hops: Readonly<Record<string, readonly string[]>> = {
   '3.7': ['3.8'],
   '3.8': ['3.9'],
   '3.9': ['3.10'],
@@ -52,7 +52,7 @@ export const isBeyondTables = (version: string): boolean => compareVersions(seri
  * Newest open-source patch of each series; later ones are accepted too. Source: the server's tags at v4.4.2 and the
  * website's oss-tags.json.
  */
-const newestPatch: Readonly<Record<string, string>> = {
+export const newestPatch: Readonly<Record<string, string>> = {
   '3.8': '3.8.35',
   '3.9': '3.9.29',
   '3.10': '3.10.25',
@@ -70,7 +70,7 @@ const newestPatch: Readonly<Record<string, string>> = {
  * Minimum patch for a rolling upgrade to the next series. Sources: release notes 3.8.0 (from 3.7.18), 3.12.0 (from
  * 3.11.18).
  */
-const minimumPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
+export const minimumPatch: Readonly<Record<string, string>> = { '3.7': '3.7.18', '3.11': '3.11.18' };
 
 /** Whether RabbitMQ supports a rolling upgrade from one version to another. */
 export function checkUpgradePath(from: string, to: string, { khepri, fullStop }: PathFacts): PathVerdict {
@@ -129,16 +129,19 @@ export function legalChain(from: string, to: string): readonly string[] {
 }
 
 interface UpgradeCaveat {
-  readonly applies: (from: string, to: string) => boolean;
+  /** A change of behaviour concerns every hop that crosses its release. A text names two series: `4.1 → 4.2`. */
+  readonly concerns: VersionSpan | string;
+  readonly onlyIf?: (from: string, to: string) => boolean;
   readonly message: string;
   /** Concerns only a cluster that runs both versions. */
   readonly whileMixed?: true;
 }
 
-/** A change of behaviour concerns every hop that crosses its release. */
-const crosses = (span: VersionSpan) => (from: string, to: string) => entersSpan(span, from, to);
-
-const isHop = (from: string, to: string, series: string): boolean => `${seriesOf(from)} ${seriesOf(to)}` === series;
+const isConcerned = ({ concerns, onlyIf }: UpgradeCaveat, from: string, to: string): boolean =>
+  (typeof concerns === 'string'
+    ? concerns === `${seriesOf(from)} → ${seriesOf(to)}`
+    : entersSpan(concerns, from, to)) &&
+  (onlyIf?.(from, to) ?? true);
 
 export const closeChannelAdvice =
   'set consumer_timeout_response = close_channel in rabbitmq.conf. The running version does not boot with that key, so install it with --put';
@@ -147,61 +150,66 @@ export const closeChannelAdvice =
 export const stricterHttpSpan: VersionSpan = { since: '4.3.8', until: '4.4.0', againSince: '4.4.1' };
 
 /** Supported upgrades with a known caveat. Sources: release notes 3.13.4, 4.0.1, 4.1.8, 4.2.3, 4.3.0, 4.3.5, 4.3.8, 4.4.0, 4.4.1; server#11380, #15271, #17331; deps/rabbit/Makefile of v4.4.1. */
-const caveats: readonly UpgradeCaveat[] = [
+export const caveats: readonly UpgradeCaveat[] = [
   {
-    applies: (from, to) => isHop(from, to, '3.12 3.13') && isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4'),
+    concerns: '3.12 → 3.13',
+    onlyIf: (from, to) => isAtLeast(from, '3.12.14') && !isAtLeast(to, '3.13.4'),
     message: 'from 3.12.14, upgrade to 3.13.4 or later (server#11380)',
   },
   {
-    applies: (from, to) => isHop(from, to, '4.1 4.2') && !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3'),
+    concerns: '4.1 → 4.2',
+    onlyIf: (from, to) => !isAtLeast(from, '4.1.8') && !isAtLeast(to, '4.2.3'),
     whileMixed: true,
     message: 'federation between 4.1 and 4.2 needs 4.1.8 or 4.2.3 (server#15271)',
   },
   {
-    applies: (from, to) => isHop(from, to, '4.2 4.3') && !isAtLeast(to, '4.3.5'),
+    concerns: '4.2 → 4.3',
+    onlyIf: (_, to) => !isAtLeast(to, '4.3.5'),
     whileMixed: true,
     message: 'use 4.3.5 or later: it fixes queries of quorum queues between 4.2 and 4.3',
   },
   {
-    applies: crosses({ since: '4.3.0' }),
+    concerns: { since: '4.3.0' },
     message:
       "classic queues and streams no longer time out a stuck consumer. A quorum queue cancels that consumer instead of closing the consumer's channel",
   },
   {
-    applies: (from, to) => entersSpan({ since: '4.3.0' }, from, to) && hasFeature(to, 'consumer_timeout_response'),
+    concerns: { since: '4.3.0' },
+    onlyIf: (_, to) => hasFeature(to, 'consumer_timeout_response'),
     message: `to have quorum queues close the channel of a stuck consumer as before, ${closeChannelAdvice}`,
   },
   {
-    applies: crosses({ since: '4.3.6' }),
+    concerns: { since: '4.3.6' },
     message: 'a transaction may publish at most 10,000 messages (channel_tx_message_max)',
   },
   {
-    applies: crosses(stricterHttpSpan),
+    concerns: stricterHttpSpan,
     message:
       'the HTTP API refuses a request for more than 1,000 messages in one fetch from a queue, refuses to publish during an alarm, and needs the tag administrator for some runtime parameters. Check the scripts that use it',
   },
   {
-    applies: crosses({ since: '4.3.9', until: '4.4.0', againSince: '4.4.2' }),
+    concerns: { since: '4.3.9', until: '4.4.0', againSince: '4.4.2' },
     message:
       "changing or clearing a user's permissions, or setting its topic permissions, closes that user's connections to the virtual host, even if the change allows more. Check the scripts and definition files that set permissions",
   },
   {
-    applies: crosses({ since: '4.4.0' }),
+    concerns: { since: '4.4.0' },
     message:
       'messages that were stored by 3.13 or earlier lose their AMQP 1.0 sections, and such stream entries lose their delivery mode, priority and expiration. If that matters, consume them before the upgrade',
   },
   {
-    applies: crosses({ since: '4.4.1' }),
+    concerns: { since: '4.4.1' },
     message:
       'the definition of a policy may have at most 64 KiB (policies.max_definition_size), and a global parameter 128 KiB (runtime_parameters.global.max_value_size)',
   },
   {
-    applies: (from, to) => gainsFeature(from, to, 'channel_max_of_256'),
+    concerns: features.channel_max_of_256,
     message:
       'the default channel_max falls from 2,047 to 256. Unless rabbitmq.conf sets it, a connection cannot open more channels, and a client that insists on a higher limit cannot connect',
   },
   {
-    applies: (from, to) => entersSpan({ since: '4.4.0' }, from, to) && !isAtLeast(from, '4.3.7'),
+    concerns: { since: '4.4.0' },
+    onlyIf: (from) => !isAtLeast(from, '4.3.7'),
     whileMixed: true,
     message:
       'if this upgrade also moves Erlang from 27 to 28 or later, upgrade to 4.3.7 first. Or keep Erlang 27 with --erlang 27, and upgrade Erlang afterwards',
@@ -212,7 +220,7 @@ const caveats: readonly UpgradeCaveat[] = [
 export function pathWarnings(from: string, to: string, fullStop = false): readonly string[] {
   const messages = caveats
     .filter(({ whileMixed }) => !(fullStop && whileMixed))
-    .filter(({ applies }) => applies(from, to))
+    .filter((caveat) => isConcerned(caveat, from, to))
     .map(({ message }) => message);
   return seriesOf(from) === seriesOf(to) ? messages : [...messages, ...olderPatchWarnings(from, to)];
 }

@@ -4,7 +4,7 @@ import { compareVersions, hasFeature, isAtLeast, seriesOf } from './capabilities
  * Flags that each series newly requires. Source: the `required` stability in each series' tags (rabbit_core_ff.erl and
  * the plugins' equivalents). The 4.0 flags also apply to upgrades from 3.13 to 4.1 or 4.2.
  */
-const requiredFrom: Readonly<Record<string, readonly string[]>> = {
+export const requiredFrom: Readonly<Record<string, readonly string[]>> = {
   '3.11': [
     'quorum_queue',
     'implicit_default_bindings',
@@ -90,7 +90,7 @@ export interface ErlangRange {
  * First and last RabbitMQ version, then the supported Erlang range. Later patches of a series use its last row. Source:
  * RabbitMQ's guide which-erlang.
  */
-const rows: readonly (readonly [string, string, string, string])[] = [
+export const erlangRows: readonly (readonly [string, string, string, string])[] = [
   ['3.8.0', '3.8.3', '21.3', '22'],
   ['3.8.4', '3.8.8', '21.3', '23'],
   ['3.8.9', '3.8.15', '22.3', '23'],
@@ -126,7 +126,7 @@ const rows: readonly (readonly [string, string, string, string])[] = [
  * From each RabbitMQ version on, the Erlang below which the broker refuses to start. Source: OTP_MINIMUM in
  * rabbit_prelaunch_erlang_compat.erl of every release tag.
  */
-const minimums: readonly (readonly [string, string])[] = [
+export const erlangMinimums: readonly (readonly [string, string])[] = [
   ['3.8.4', '21.3'],
   ['3.8.13', '22.3'],
   ['3.8.16', '23.2'],
@@ -142,14 +142,14 @@ const minimums: readonly (readonly [string, string])[] = [
 
 /** Returns the Erlang that a RabbitMQ version needs in order to start, if `erlang` is older. */
 export function unmetErlangMinimum(rabbitmq: string, erlang: string): string | undefined {
-  const minimum = minimums.findLast(([since]) => isAtLeast(rabbitmq, since))?.[1];
+  const minimum = erlangMinimums.findLast(([since]) => isAtLeast(rabbitmq, since))?.[1];
   // A node may report only the major version.
   return minimum !== undefined && compareNumbers(erlang, prefix(minimum, erlang)) < 0 ? minimum : undefined;
 }
 
 /** The Erlang versions that a RabbitMQ version supports; undefined when the table does not know it. */
 export function erlangRange(rabbitmq: string): ErlangRange | undefined {
-  const row = rows.find(([first, last]) => isAtLeast(rabbitmq, first) && compareVersions(rabbitmq, last) <= 0);
+  const row = erlangRows.find(([first, last]) => isAtLeast(rabbitmq, first) && compareVersions(rabbitmq, last) <= 0);
   return row && { from: row[2], to: row[3] };
 }
 

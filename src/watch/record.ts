@@ -2,6 +2,7 @@ import type { Level } from '../checks/finding.ts';
 import { visibleJson } from '../format/visible.ts';
 import type { watch } from '../output/answers/reports.ts';
 import type { None, Undeclared } from '../output/report.ts';
+import type { eventKinds } from './event-kinds.ts';
 
 /** One interval of `watch`: a line of its NDJSON output or of a recording. Within one `version`, keys are only added. */
 export interface WatchRecord {
@@ -156,26 +157,7 @@ export interface EventRecord {
   readonly message: string;
 }
 
-export type EventKind =
-  | 'down'
-  | 'up'
-  | 'restarted'
-  | 'silent'
-  | 'answers'
-  | 'joined'
-  | 'left'
-  | 'alarm'
-  | 'alarm_over'
-  | 'partition'
-  | 'partition_over'
-  | 'drained'
-  | 'revived'
-  | 'version'
-  | 'nobody_answers'
-  | 'somebody_answers'
-  | 'health_ok'
-  | 'health_warning'
-  | 'health_critical';
+export type EventKind = keyof typeof eventKinds;
 
 /** Whether an event needs attention. */
 export const needsAttention = ({ kind }: Pick<EventRecord, 'kind'>): boolean =>

@@ -23,6 +23,12 @@ it.each(outputSchema.examples)('%s prints a valid schema', async (example) => {
   expect(ajv.validateSchema(JSON.parse(stdout))).toBe(true);
 });
 
+it('describes the keys whose names do not explain them, and no other key of the same shape', async () => {
+  const { properties } = JSON.parse((await run(['output-schema', 'check-upgrade'])).stdout);
+  expect(properties.from.description).toBe('It is the lowest running version.');
+  expect(properties.to).toEqual({ type: ['string', 'null'] });
+});
+
 it('suggests the nearest command', async () => {
   expect(await run(['output-schema', 'list_queus'])).toMatchObject({
     code: 64,

@@ -1,14 +1,12 @@
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
-import { exitCodes } from '../../src/cli/declaration/topics.ts';
 import { skipWithout } from '../helpers/skipping.ts';
 import { tryRun } from '../lab/child-process.ts';
 import { installMissing, labPackages, labUnavailable } from '../lab/debian-packages.ts';
 import { reportToStderr } from '../lab/report.ts';
 import { table } from '../surface/snapshot.ts';
-import { root } from '../surface/source-imports.ts';
 import { manPages } from './man-pages.ts';
 
 const pages = await manPages(table);
@@ -40,9 +38,4 @@ it('mandoc and groff report no problems', async (context) => {
   const shown = await tryRun(['mandoc', '-T', 'ascii', join(place, 'rabbitctl-set_policy.1')]);
   const plain = shown.stdout.replace(/.\x08/g, '');
   expect(plain).toContain(`rabbitctl set_policy limit '^events' '{"max-length":10000}' --apply-to queues`);
-});
-
-it('its exit codes are those of docs/script-reference.md', () => {
-  const readme = readFileSync(join(root, 'docs/script-reference.md'), 'utf8');
-  for (const [code, when] of exitCodes) expect(readme).toContain(`| ${code} | ${when} |`);
 });

@@ -2,7 +2,7 @@ import { isInRange } from '../../src/versions/capabilities.ts';
 import { differences } from '../parity/differences.ts';
 import { recordedVersions } from '../parity/recorded.ts';
 
-/** docs/differences.md: the deliberate differences that the parity tests list or mask. */
+/** docs/reference/differences.md: the deliberate differences that the parity tests list or mask. */
 export function differencesText(): string {
   const rows = differences.map(({ rows: argvs, crashesOn, versions, tool, ours, reason }) =>
     [
@@ -51,8 +51,8 @@ const tail = `
 - \`await_online_nodes 0\` exits with 65; the tool of 4.0.5 crashes with 70.
 - \`set_parameter\` prints \`***\` for passwords in its banner and its errors, and reads the value \`-\` from stdin.
 - \`hash_password\` contacts no node, so it offers every algorithm and prints the banner of 4.3.7 on every version.
-- Other banners, \`log_tail\` and \`log_tail_stream\` [hide passwords](terminal-reference.md#secrets-in-output) too.
-- Except through a link, a command [stops before a loss that it does not name](scripts.md#losses), and exits with 69. On a terminal,
+- Other banners, \`log_tail\` and \`log_tail_stream\` hide passwords too.
+- Except through a link, a command [stops before a loss that it does not name](../scripts.md#losses), and exits with 69. On a terminal,
   \`purge_queue\`, \`delete_queue\` and \`delete_vhost\` ask before they delete messages. Their \`--dry-run\` asks the cluster, and fails for a
   missing object.
 - A change fails with 77 if the given RabbitMQ login may not make it, also for an administrator without the permission for a queue.

@@ -1,7 +1,7 @@
 import { type Recorded, type RecordedRow, recordings } from '../parity/recorded.ts';
 import { commands } from './snapshot.ts';
 
-/** docs/parity.md: for each command, what the last full run compared and how rabbitctl answered. */
+/** test/parity/parity.md: for each command, what the last full run compared and how rabbitctl answered. */
 export function parityText(): string {
   const runs = recordings();
   const ofTools = commands.filter(({ definition }) => definition.tool !== undefined);
@@ -31,7 +31,7 @@ Each cell shows how rabbitctl answered on that version, and how many rows passed
 | HTTP | rabbitctl used the Management HTTP API, or needed no node |
 | SSH | rabbitctl used the node tool; these rows show that arguments, output and exit code pass through unchanged |
 | (n) | rows that compare only the exit code: help and random output |
-| differs | rows listed in [differences.md](differences.md) |
+| differs | rows listed in [differences.md](../../docs/reference/differences.md) |
 | empty | that version does not have the command |
 
 3.8.9, 3.10.8, 4.0.5 and 4.3.6 are Debian's packages. The other versions are repacked in the layout of RabbitMQ's own packages:

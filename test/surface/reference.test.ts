@@ -4,7 +4,6 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { createCommandTable } from '../../src/cli/parsing/command-table.ts';
 import { sourceConfig } from '../helpers/sources.ts';
-import { differencesText } from './differences-text.ts';
 import { parityText } from './parity-text.ts';
 import { referencePages } from './reference-text.ts';
 
@@ -24,10 +23,6 @@ test('every linked guide exists', async () => {
   for (const file of new Set(named)) await readFile(`${root}/docs/reference/${file}`, 'utf8');
 });
 
-test('docs/differences.md matches the parity tests (npm run docs)', async () => {
-  expect(await readFile(`${root}/docs/differences.md`, 'utf8')).toBe(differencesText());
-});
-
-test('docs/parity.md matches the recorded run (npm run docs)', async () => {
-  expect(await readFile(`${root}/docs/parity.md`, 'utf8')).toBe(parityText());
+test('test/parity/parity.md matches the recorded run (npm run docs)', async () => {
+  expect(await readFile(`${root}/test/parity/parity.md`, 'utf8')).toBe(parityText());
 });

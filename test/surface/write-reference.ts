@@ -3,7 +3,6 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createCommandTable } from '../../src/cli/parsing/command-table.ts';
 import { sourceConfig } from '../helpers/sources.ts';
-import { differencesText } from './differences-text.ts';
 import { parityText } from './parity-text.ts';
 import { referencePages } from './reference-text.ts';
 
@@ -13,5 +12,4 @@ await mkdir(`${root}/docs/reference`);
 for (const [name, text] of await referencePages(createCommandTable(await sourceConfig()))) {
   await writeFile(`${root}/docs/reference/${name}`, text);
 }
-await writeFile(`${root}/docs/differences.md`, differencesText());
-await writeFile(`${root}/docs/parity.md`, parityText());
+await writeFile(`${root}/test/parity/parity.md`, parityText());

@@ -5,13 +5,13 @@ import { type Feature, hasFeature } from '../../versions/capabilities.ts';
 import { askEach } from '../facts/node-queries.ts';
 import { type HealthFinding, messageOf, namesOf, type RunFinding } from '../finding.ts';
 import type { MemberSurvey, Survey } from '../survey/survey.ts';
+import type { RunCheckName } from './run-checks.ts';
 
 export type { RunFinding };
 
 /** A finding with the name of its check. */
 export interface Verdict extends RunFinding {
-  /** The check: `path`, `flags`, `quorum` … */
-  readonly check: string;
+  readonly check: RunCheckName;
   /** In a plan of several hops, the target of the one that it concerns. */
   readonly hop?: string | undefined;
 }
@@ -20,8 +20,9 @@ export interface Verdict extends RunFinding {
 export interface StoredVerdict
   extends Omit<
     Verdict,
-    'hop' | 'rule' | 'vhost' | 'objects' | 'problem' | 'summary' | 'advice' | 'separator' | 'value'
+    'check' | 'hop' | 'rule' | 'vhost' | 'objects' | 'problem' | 'summary' | 'advice' | 'separator' | 'value'
   > {
+  readonly check: string;
   readonly message: string;
   readonly names?: readonly string[];
 }
@@ -61,7 +62,7 @@ export type Check = (survey: Survey, options: RunOptions) => readonly Verdict[] 
  * A check without `okMessage` reports only findings.
  */
 export function toVerdicts(
-  check: string,
+  check: RunCheckName,
   found: readonly RunFinding[],
   okMessage: string,
   seenAll = true,

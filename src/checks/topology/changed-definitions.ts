@@ -6,7 +6,7 @@ import { judgeDefinitions, type LiveKind, queuesAndPolicies } from './live-defin
 
 /** Finds the objects that `to` still accepts, but treats differently than `from`. Throws API errors. */
 export function changedDefinitions(api: ManagementApi, from: string, to: string) {
-  const entered = changes.filter(({ comesWith }) => gainsFeature(from, to, comesWith));
+  const entered = definitionChanges.filter(({ comesWith }) => gainsFeature(from, to, comesWith));
   return judgeDefinitions(api, [...new Set(entered.flatMap(({ kinds }) => kinds))], (kind, object) =>
     entered.filter(({ kinds, affects }) => kinds.includes(kind) && affects(object)),
   );
@@ -20,7 +20,7 @@ interface Change {
 }
 
 /** Source: release notes 4.0.1 and 4.3.0. */
-const changes: readonly Change[] = [
+export const definitionChanges: readonly Change[] = [
   {
     comesWith: 'links_verify_tls_peers',
     kinds: ['parameters'],

@@ -41,7 +41,7 @@ const lowerChannelMax = {
     'unless rabbitmq.conf sets channel_max, add channel_max = 2047 on every node, or let these clients use fewer channels',
 } as const;
 
-const clientChanges: readonly ClientChange[] = [
+export const clientChanges: readonly ClientChange[] = [
   {
     comesWith: 'minimum_frame_of_8192',
     affects: hasSmallFrames,

@@ -71,19 +71,6 @@ export const connectExamples: readonly string[] = [
   '-n rabbit@mq1 --username ops --password-file FILE list_users',
 ];
 
-export const connectVariables: readonly (readonly [string, string])[] = [
-  ['RABBITCTL_URL', 'the management API, as --url'],
-  ['RABBITCTL_USERNAME', 'the user, as --username'],
-  ['RABBITCTL_PASSWORD', 'its password'],
-  ['RABBITCTL_PASSWORD_FILE', 'a file with it, as --password-file'],
-  ['RABBITCTL_TOKEN', 'an OAuth 2 token, in place of user and password'],
-  ['RABBITCTL_CA', 'the CA file for HTTPS'],
-  ['RABBITCTL_NODE', 'the node, as -n'],
-  ['RABBITCTL_SSH', "the node's machine, as --ssh"],
-  ['RABBITCTL_CLUSTER', 'a cluster of the config file, as -C'],
-  ['RABBITCTL_CONFIG', 'another config file, as --config'],
-];
-
 export const sampleConfig = `default = "prod"
 
 [clusters.prod]
@@ -96,7 +83,7 @@ ssh.user = "deploy"`;
 /** What `help upgrade` lists before the node tool's commands. */
 export const upgradeCommands: readonly string[] = ['rolling-upgrade', 'check-upgrade', 'migrate-queues plan'];
 
-/** The table of docs/script-reference.md, for `help exit-codes` and the manual page. */
+/** For `help exit-codes`, the manual page and docs/reference/exit-codes.md. */
 export const exitCodes: readonly (readonly [string, string])[] = [
   ['0', 'success'],
   ['64', 'the command line is invalid'],
@@ -117,6 +104,7 @@ export const exitCodes: readonly (readonly [string, string])[] = [
 
 export const exitCodeExceptions: readonly (readonly [string, string])[] = [
   ['health', '1 for a warning, 2 for a critical finding, 3 for unknown (with --nagios)'],
+  ['check-config', '65 if the broker would not boot, 69 if the trial boot cannot tell'],
   ['diff-definitions', '1 if there are differences'],
   ['operations', '2 if there was nothing to do (with --detailed-exit-codes)'],
   ['delete_queue', '64 for a missing queue, as in rabbitmqctl'],

@@ -1,13 +1,13 @@
 import { type Command, CommandHelp, type Config, Help } from '@oclif/core';
 import { defaultConfigFile } from '../../config/config-file.ts';
 import type { Environment } from '../../config/flags-and-env.ts';
+import { connectVariables } from '../../config/variables.ts';
 import { optionGroups } from '../../run-options/flag-kinds.ts';
 import type { CommandClass } from '../declaration/command.ts';
 import { displayedFlagName, ownFlags, usageLine } from '../declaration/command-syntax.ts';
 import {
   actions,
   connectExamples,
-  connectVariables,
   exitCodeExceptions,
   exitCodes,
   firstCommands,
@@ -113,9 +113,10 @@ export class RabbitHelp extends Help {
     return paragraphs(
       this.wrap(login, 0),
       this.section('WITHOUT A SAVED CLUSTER', connectExamples.map((line) => `${programName()} ${line}`).join('\n')),
-      this.section('VARIABLES', this.#columns(connectVariables)),
+      this.section('VARIABLES', this.#columns(Object.entries(connectVariables))),
       this.section('CONFIG FILE', configFile),
       this.section('SAMPLE', sampleConfig),
+      this.section('ALL KEYS AND VARIABLES', locateGuide('docs/reference/config.md')),
       this.wrap(
         'Paths are relative to the file. The command settings shows each value and its origin, and doctor tests the connection.',
         0,

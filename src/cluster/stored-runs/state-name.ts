@@ -1,4 +1,4 @@
-/** The states of each node, in order (docs/checks-and-states.md). A restart has no `install` and needs no `backup`. */
+/** The states of each node, in order. A restart has no `install` and needs no `backup`. */
 export const nodeStates = [
   'gate',
   'hook-before',
@@ -20,10 +20,10 @@ export const nodeStates = [
   'soak',
 ] as const;
 
-/** Additional states of a restart that changes the machine (docs/checks-and-states.md). */
+/** Additional states of a restart that changes the machine. */
 export const restartStates = ['hook-stopped', 'put-settings', 'reboot', 'watch-alarms', 'put-back'] as const;
 
-/** Additional states of a joining or leaving node (docs/checks-and-states.md). */
+/** Additional states of a joining or leaving node. */
 export const membershipStates = [
   'host-names',
   'configure',
@@ -42,13 +42,13 @@ export const membershipStates = [
   'stand-alone',
 ] as const;
 
-/** The additional state of a node in a cold backup (docs/checks-and-states.md). */
+/** The additional state of a node in a cold backup. */
 export const backupStates = ['download'] as const;
 
-/** States of a node that is restored from a backup (docs/checks-and-states.md). */
+/** States of a node that is restored from a backup. */
 export const restoreStates = ['import', 'put-files', 'put-data'] as const;
 
-/** States of a migration to quorum queues (docs/checks-and-states.md). */
+/** States of a migration to quorum queues. */
 export const migrationStates = [
   'prepare',
   'lock-out',
@@ -61,7 +61,7 @@ export const migrationStates = [
   'federate',
 ] as const;
 
-/** States of an upgrade in several hops (docs/checks-and-states.md). The limit of `hop`, `restart` and `migrate` is that of their checks. */
+/** States of an upgrade in several hops. The limit of `hop`, `restart` and `migrate` is that of their checks. */
 const wayStates = ['hop', 'restart', 'shovel-plugin', 'relaxed-check', 'migrate', 'policies'] as const;
 
 /** States of the whole cluster. Most occur once, before the first node or after the last. */

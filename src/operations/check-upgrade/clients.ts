@@ -3,6 +3,7 @@ import { asRecord } from '../../api/shapes.ts';
 import { statisticsOff } from '../../checks/facts/missing-data.ts';
 import type { Subject } from '../../checks/finding.ts';
 import { prefetchChoices } from '../../checks/preflight/global-prefetch.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import type { Verdict } from '../../checks/preflight/verdict.ts';
 import {
   clientChangesBetween,
@@ -81,7 +82,7 @@ export async function oldAddresses({ api, from, to, permitted }: Facts): Promise
   return [{ check, level, problem: `${oldAddressesText}, which ${to} denies`, objects, advice }];
 }
 
-export const onlyLogged = (feature: string, to: string): Verdict =>
+export const onlyLogged = (feature: RunCheckName, to: string): Verdict =>
   unknown(feature, `${to} denies this feature of AMQP 1.0, and only the logs show its use`);
 
 export const permitAdvice = (feature: string): string =>

@@ -1,4 +1,5 @@
 import { messageOf, type Subject } from '../../checks/finding.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import { type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
 import type { Hop } from '../../checks/upgrade/path.ts';
 import { type Paint, painter, type StreamColours } from '../../format/colours.ts';
@@ -45,7 +46,7 @@ function toJson(verdict: Verdict) {
   return { check, level, message, objects, ...(hasOwnLines && { advice }) };
 }
 
-export const unknown = (check: string, problem: string): Verdict => ({
+export const unknown = (check: RunCheckName, problem: string): Verdict => ({
   check,
   level: 'warning',
   unchecked: true,
@@ -53,7 +54,7 @@ export const unknown = (check: string, problem: string): Verdict => ({
 });
 
 /** A check that does not concern the upgrade returns no verdict instead. */
-export const orPassed = (check: string, found: readonly RunFinding[]): readonly Verdict[] =>
+export const orPassed = (check: RunCheckName, found: readonly RunFinding[]): readonly Verdict[] =>
   toVerdicts(check, found, 'passed');
 
 /** Declares that a check reads what each node holds, so that it cannot pass while a node is down. */

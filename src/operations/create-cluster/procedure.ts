@@ -89,7 +89,9 @@ async function checkImport(cluster: Cluster, options: RunOptions): Promise<reado
   const { objects, unknownNames = [] } = parseDefinitions(printJson(await readDefinitions(file)), file);
   const omitting = `To leave out shovels and upstreams, create the cluster without --definitions. Then: ${commandToType('import_definitions', [file], { 'omit-links': true })}`;
   return [
-    ...describeUnknownNames(file, unknownNames).map((problem) => ({ check: 'definitions', ...warning(problem) })),
+    ...describeUnknownNames(file, unknownNames).map(
+      (problem): Verdict => ({ check: 'definitions', ...warning(problem) }),
+    ),
     ...(await checkLockout(cluster, options)),
     // The first node keeps its queues.
     ...(cluster.awaitsInstall ? [] : await importedPolicyVerdicts(cluster, objects)),

@@ -20,7 +20,7 @@ export async function missingFileVerdicts(
   const unreadable = await findUnreadable(member, [...omitted.needed, ...omitted.others]);
   const needed = omitted.needed.filter((path) => unreadable.includes(path));
   const others = omitted.others.filter((path) => unreadable.includes(path));
-  const about = { check: missingFilesCheck, node: node.name };
+  const about = { check: missingFilesCheck, node: node.name } as const;
   const verdicts: Verdict[] = [];
   if (needed.length > 0) {
     const problem = [

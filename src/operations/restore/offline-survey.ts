@@ -1,4 +1,5 @@
 import { messageOf, type Wording } from '../../checks/finding.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import type { Verdict } from '../../checks/preflight/verdict.ts';
 import { inspectMachine } from '../../checks/survey/joining-and-leaving.ts';
 import { readStoppedMachine, type StoppedMachine } from '../../checks/survey/stopped-machine.ts';
@@ -123,7 +124,7 @@ interface Subject {
   readonly isIntact: boolean;
 }
 
-const blocker = ({ node }: Subject, check: string, wording: Wording): Verdict => ({
+const blocker = ({ node }: Subject, check: RunCheckName, wording: Wording): Verdict => ({
   check,
   level: 'blocker',
   node: node.name,

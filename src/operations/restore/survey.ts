@@ -3,6 +3,7 @@ import { getOverview, identityColumns } from '../../api/overview.ts';
 import { getCurrentUser } from '../../api/users.ts';
 import { importedLinkVerdicts } from '../../checks/preflight/imported-links.ts';
 import { importedPolicyVerdicts } from '../../checks/preflight/imported-policies.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import type { Verdict } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { runParameters } from '../../cluster/stored-runs/lock-record.ts';
@@ -50,7 +51,7 @@ export async function backupVerdicts(
     level: 'warning',
     problem: `the backup has nodes that are not members: ${missing.join(', ')}`,
   };
-  const ok = (check: string, problem: string): Verdict => ({ check, level: 'ok', problem });
+  const ok = (check: RunCheckName, problem: string): Verdict => ({ check, level: 'ok', problem });
   return [
     ...fileVerdicts,
     ...(missing.length > 0 ? [absent] : [ok('names', 'every node in the backup is a member')]),
@@ -218,9 +219,9 @@ export function definitionVerdicts({ changed, kept }: ImportPreview): readonly V
       : [
           {
             check,
-            level: 'warning' as const,
+            level: 'warning',
             problem: `these users get their password from the backup: ${[...users].map(({ object }) => object.name).join(', ')}`,
-          },
+          } as const,
         ]),
   ];
 }

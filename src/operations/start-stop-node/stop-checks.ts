@@ -7,6 +7,7 @@ import { backlogBlockers } from '../../checks/preflight/backlog.ts';
 import { findBootRefusals, withoutTransientQueues } from '../../checks/preflight/boot-refusals.ts';
 import { findDeadLetterBlocker, hasReplicaOn } from '../../checks/preflight/dead-letters.ts';
 import { federation } from '../../checks/preflight/federation.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import { notChecked, type RunFinding, toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
 import { joinFiles, nextBootFiles, readSettingsOnNode } from '../../checks/survey/next-boot.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
@@ -55,9 +56,14 @@ async function backlog({ flags, signal }: StopInput, member: Member, probe: Brok
 async function overOwnApi(member: Member): Promise<readonly Verdict[]> {
   const { name, node } = member;
   const rows = await listNodes(node.api, ['name', 'config_files']).catch(asUnknown);
+  // Checks that lack their data for one reason share a line.
   if (rows === undefined)
-    return toVerdicts('dead-letters, boot-refusals', [notChecked(`${name} gives no answer over HTTP`)], '');
-  const attempt = async (check: string, find: () => Promise<readonly RunFinding[]>) =>
+    return toVerdicts(
+      'dead-letters, boot-refusals' as RunCheckName,
+      [notChecked(`${name} gives no answer over HTTP`)],
+      '',
+    );
+  const attempt = async (check: RunCheckName, find: () => Promise<readonly RunFinding[]>) =>
     toVerdicts(
       check,
       await find().catch((error: unknown) => {

@@ -1,3 +1,4 @@
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import { toStored, type Verdict } from '../../checks/preflight/verdict.ts';
 import { joinQueues } from '../../checks/queue-list.ts';
 import { foldWarnings } from '../../runs/migration/plan/shorten.ts';
@@ -74,5 +75,6 @@ function underOneMark(group: readonly Verdict[], topic: string, members: number)
   const items = lines.map((line) => `- ${line.replaceAll('\n', '\n  ')}`);
   const problem = lines.length === 1 ? lines : [`${headings[topic]}:`, ...items];
   const check = group.every((one) => one.check === group[0]?.check) ? group[0]?.check : undefined;
-  return { check: check ?? topic, level: 'warning', problem: problem.join('\n') };
+  // The topic takes the place of the check only in this text.
+  return { check: check ?? (topic as RunCheckName), level: 'warning', problem: problem.join('\n') };
 }

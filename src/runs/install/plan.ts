@@ -83,7 +83,7 @@ async function planInstallation(plan: Plan, runNodes: RunNodes, bare: readonly s
   ]);
   if (members.length === 0) {
     const found = newClusterErlang(rabbitVersion(wanted.version), erlangIn(wanted.packages), plan.options);
-    verdicts.push(...found.map((finding) => ({ check: 'erlang', ...finding })));
+    verdicts.push(...found.map((finding): Verdict => ({ check: 'erlang', ...finding })));
   }
   const offers = await Promise.all(targets.map(({ member }) => checkPackages(member, wanted)));
   const names = targets.map(({ machine }) => planHostNames(machine, machines));

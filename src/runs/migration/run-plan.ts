@@ -6,6 +6,7 @@ import { exchangeItems } from '../../api/topology.ts';
 import { checkVhost, getVhost } from '../../api/vhosts.ts';
 import { collectItems } from '../../async/items.ts';
 import { joinNames } from '../../checks/finding.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import { toVerdicts, type Verdict } from '../../checks/preflight/verdict.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { RunNodes } from '../../cluster/stored-runs/member.ts';
@@ -268,7 +269,7 @@ const overflowText = (vhost: string, overrides: RunOptions['overrides']): string
     : `During the move, a temporary policy makes a full queue in ${vhost} refuse new messages instead of dropping old ones.`;
 
 const about = (
-  check: string,
+  check: RunCheckName,
   level: Verdict['level'],
   objects: readonly { readonly name?: string }[],
   problem: string,

@@ -1,4 +1,5 @@
 import { messageOf } from '../../checks/finding.ts';
+import type { RunCheckName } from '../../checks/preflight/run-checks.ts';
 import { type Check, uncheckedBlocker, type Verdict } from '../../checks/preflight/verdict.ts';
 import { countByNode, hasLeader } from '../../checks/survey/baseline.ts';
 import {
@@ -151,7 +152,8 @@ export function applyOverrides(verdicts: readonly Verdict[], { overrides }: RunO
   });
 }
 
-function uncheckedVerdict(check: string, error: CliError): Verdict {
+/** A check that throws is named by its key in the operation's list. */
+function uncheckedVerdict(key: string, error: CliError): Verdict {
   const { node } = error;
-  return { check, ...uncheckedBlocker(error), ...(node !== undefined && { node }) };
+  return { check: key as RunCheckName, ...uncheckedBlocker(error), ...(node !== undefined && { node }) };
 }

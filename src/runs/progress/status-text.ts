@@ -90,7 +90,7 @@ export interface NodeStatus {
   readonly wayBack?: readonly (readonly string[])[];
 }
 
-/** Returns the status as JSON (docs/script-reference.md), versioned by `version`. */
+/** Returns the status as JSON (docs/reference/json.md), versioned by `version`. */
 export const statusJson = (status: RunStatus): Report<AnyStatus> =>
   asReport({ ...publicFields(status), steps: status.steps, part: status.part && publicFields(status.part) });
 

@@ -3,7 +3,7 @@ import { counted } from '../../format/prose.ts';
 import { isErlangPackage } from '../../machines/packages/erlang-packages.ts';
 import type { Package, PackageChange } from '../../machines/packages/package-manager.ts';
 
-/** Describes each state for users who have not read the documentation. */
+/** What a run is doing in each state, for its progress and for docs/reference/states.md. */
 export const stateDescriptions: Readonly<Record<StateName, string>> = {
   gate: 'checking the state of the other nodes',
   'hook-before': 'running your hook',

@@ -84,6 +84,8 @@ interface Rule extends VersionRange {
   /** The versions whose import skips the object instead of failing. */
   readonly skipped?: VersionRange;
   readonly feature?: string;
+  /** For docs/reference/versions.md, if an upgrade brings the refusal. Without `since`, it names the versions itself. */
+  readonly change?: string;
 }
 
 const policies = ['policies', 'operator_policies'] as const;
@@ -135,6 +137,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   'link-values': { kinds: ['parameters'], find: checkLink },
   'mirroring-values': { kinds: policies, ...features.mirrored_queues, find: checks.checkMirroring },
   mirroring: {
+    change: 'A policy cannot have the ha-* keys of mirroring.',
     kinds: policies,
     since: features.mirrored_queues.until,
     find: (policy) => {
@@ -153,6 +156,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     remedy: 'Remove the key.',
   },
   'delayed-retry': {
+    change: 'A policy with delayed-retry-type needs delayed-retry-min, and delayed-retry-max cannot be below that.',
     kinds: policies,
     since: '4.3.1',
     find: ({ definition }) => {
@@ -166,6 +170,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     },
   },
   'master-locator-policy': {
+    change: 'A policy cannot have queue-master-locator, unless the nodes permit that feature.',
     kinds: policies,
     since: '4.3.0',
     feature: 'queue_master_locator',
@@ -191,7 +196,12 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     },
     remedy: () => `Enable it: ${commandToType('enable_feature_flag', ['FLAG'])}`,
   },
-  'queue-arguments': { kinds: ['queues'], find: checks.checkQueueArguments, remedy: 'Correct or remove the argument.' },
+  'queue-arguments': {
+    change: 'From 4.3.2, only a quorum queue may have x-consumer-timeout.',
+    kinds: ['queues'],
+    find: checks.checkQueueArguments,
+    remedy: 'Correct or remove the argument.',
+  },
   'replicated-queue': {
     kinds: ['queues'],
     skipped: { since: '3.9.0' },
@@ -209,7 +219,12 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
       return [checks.wrongValue(key, size, policyKeys.get('stream-filter-size-bytes')?.value)];
     },
   },
-  'segment-size-argument': { kinds: ['queues'], skipped: everyVersion, find: checks.checkSegmentSize },
+  'segment-size-argument': {
+    change: 'From 4.3.8 and 4.4.1, the segments of a stream must have at least 4,096 bytes.',
+    kinds: ['queues'],
+    skipped: everyVersion,
+    find: checks.checkSegmentSize,
+  },
   'segment-size-policy': { kinds: ['policies'], find: checks.checkSegmentSize },
   'initial-offset-flag': {
     kinds: ['queues'],
@@ -222,12 +237,14 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     remedy: () => `Enable it: ${commandToType('enable_feature_flag', ['rabbitmq_4.4.0'])}`,
   },
   'queue-version-1': {
+    change: 'A queue cannot have x-queue-version 1.',
     kinds: ['queues'],
     since: '4.3.0',
     find: (queue) => [checks.argumentOf(queue, 'x-queue-version') === 1 && 'x-queue-version 1 is no longer supported'],
     remedy: 'Remove the argument.',
   },
   'master-locator-argument': {
+    change: 'A queue cannot have x-queue-master-locator, unless the nodes permit that feature.',
     kinds: ['queues'],
     since: '4.3.0',
     feature: 'queue_master_locator',
@@ -238,6 +255,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     remedy: 'Use x-queue-leader-locator, or set deprecated_features.permit.queue_master_locator = true.',
   },
   'transient-queue': {
+    change: 'A queue must be durable or exclusive, unless the nodes permit transient_nonexcl_queues.',
     kinds: ['queues'],
     since: '4.3.0',
     feature: 'transient_nonexcl_queues',
@@ -262,6 +280,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
     },
   },
   'topic-wildcards': {
+    change: 'A topic binding may have at most two # wildcards.',
     kinds: ['bindings'],
     since: '4.3.5',
     find: (binding) => [
@@ -275,6 +294,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
   },
   // Seen on 4.3.6: a binding that 4.2.5 has stored makes the flag tie_binding_to_dest_with_keep_while_cond fail.
   'reply-to-binding': {
+    change: 'Direct reply-to cannot be bound, and a stored binding to it blocks an upgrade to 4.3.',
     kinds: ['bindings'],
     since: '4.2.6',
     // The problem differs in 4.3, so that it is new also to a version that refuses such a binding but has kept one.
@@ -287,6 +307,7 @@ export const refusalRules: Readonly<Record<string, Rule>> = {
       'Such a binding makes a feature flag of 4.3 fail: delete its exchange, then declare it and its other bindings again.',
   },
   'hash-weight': {
+    change: 'The weight of a consistent-hash binding may be at most 10,000.',
     kinds: ['bindings'],
     since: '4.2.6',
     find: ({ source_type: type, routing_key: key }) => [

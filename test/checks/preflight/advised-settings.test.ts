@@ -7,7 +7,7 @@ import { withSettingsFile } from '../../../src/checks/preflight/advised-settings
 import { toStored, type Verdict } from '../../../src/checks/preflight/verdict.ts';
 
 const advice = (level: Verdict['level'], setting: string): Verdict => ({
-  check: 'c',
+  check: 'config',
   level,
   problem: 'm',
   settings: [setting],

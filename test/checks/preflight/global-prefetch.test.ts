@@ -38,7 +38,7 @@ test('one finding has all ways, and the advised file takes none of them', async 
     problem: `in ${vhost}`,
     objects: [{ kind: 'queue', vhost, name }],
   });
-  const other: Verdict = { check: 'other', level: 'blocker', problem: 'other', settings: ['a.b = true'] };
+  const other: Verdict = { check: 'config', level: 'blocker', problem: 'other', settings: ['a.b = true'] };
   const verdicts = [
     ofVhost('a', 'celery'),
     ofVhost('b', 'mail.eu'),

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../src/async/clock.ts';
+import type { Verdict } from '../../../src/checks/preflight/verdict.ts';
 import { openRenderer, type Renderer } from '../../../src/runs/progress/renderer.ts';
 import { ShownWarnings } from '../../../src/runs/progress/shown-warnings.ts';
 import type { RunEvent } from '../../../src/runs/records/event.ts';
@@ -224,7 +225,7 @@ it('prints only messages before the start, without repeating the plan', () => {
   const terminal = new Terminal(100, 24);
   const warnings = new ShownWarnings();
   const events = new Script().verdicts().events.filter((event) => event.event === 'verdict');
-  warnings.add(events.map(({ message, ...verdict }) => ({ ...verdict, problem: message })));
+  warnings.add(events.map(({ message, ...verdict }) => ({ ...verdict, problem: message }) as Verdict));
   const view = open(terminal, warnings);
   play(
     view,

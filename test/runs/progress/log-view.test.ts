@@ -111,7 +111,11 @@ describe.each([true, false])('brief: %s', (isBrief) => {
 });
 
 it('repeats a warning of the plan in a separate log, and a result of verify in a later hop', () => {
-  const verdicts = ['config', 'verify'].map((check) => ({ check, level: 'warning' as const, message: 'odd' }));
+  const verdicts = (['config', 'verify'] as const).map((check) => ({
+    check,
+    level: 'warning' as const,
+    message: 'odd',
+  }));
   const warnings = new ShownWarnings(true);
   warnings.add(verdicts.map(({ message, ...verdict }) => ({ ...verdict, problem: message })));
   const script = new Script();

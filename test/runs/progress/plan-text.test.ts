@@ -81,7 +81,7 @@ it('lists blockers first, with their overrides, and merges identical ones', () =
       lasting: 'structural',
       problem: 'q1 has 2 replicas',
     },
-    { check: 'ssh', level: 'blocker', node: 'rabbit@mq3', problem: 'not reached' },
+    { check: 'reach', level: 'blocker', node: 'rabbit@mq3', problem: 'not reached' },
   ];
   const text = planText(specs[plan.options.kind], plan, verdicts);
   expect(text.slice(text.indexOf('2 checks'))).toBe(`2 checks passed: path, alarms
@@ -96,7 +96,7 @@ it('lists blockers first, with their overrides, and merges identical ones', () =
   ✗ quorum: q1 has 2 replicas
       Waiting does not help: the cause is the layout of the cluster.
       --allow-unavailable-queues: continue even if queues with too few replicas will be temporarily unavailable
-  ✗ ssh rabbit@mq3: not reached
+  ✗ reach rabbit@mq3: not reached
 `);
 });
 
@@ -135,7 +135,7 @@ it('nodes with other packages are named', () => {
 });
 
 it('prints the plan as JSON', () => {
-  const json = planJson(plan, [...fine, { check: 'ssh', level: 'blocker', problem: 'not reached' }]);
+  const json = planJson(plan, [...fine, { check: 'reach', level: 'blocker', problem: 'not reached' }]);
   expect(json).toMatchObject({ version: 1, blocked: true, cluster: 'prod', options, members: plan.members });
   expect(json).not.toHaveProperty('baseline');
   expect(planJson(plan, fine)).toMatchObject({

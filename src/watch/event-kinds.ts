@@ -1,0 +1,22 @@
+/** The changes that a record can have, for docs/reference/json.md. Import only the type. */
+export const eventKinds = {
+  down: 'Another node reports that the node no longer runs.',
+  up: 'The node runs again.',
+  restarted: 'The node has restarted between two records.',
+  silent: 'The node runs, but no longer answers over HTTP.',
+  answers: 'The node answers over HTTP again.',
+  joined: 'The node has become a member.',
+  left: 'The node is no longer a member.',
+  alarm: 'The node has raised an alarm.',
+  alarm_over: 'An alarm of the node has ended.',
+  partition: 'The node does not see another running node.',
+  partition_over: 'A partition has ended.',
+  drained: 'The node has entered maintenance mode.',
+  revived: 'The node has left maintenance mode.',
+  version: 'The node runs another version.',
+  nobody_answers: 'No node answers any more.',
+  somebody_answers: 'A node answers again after none did.',
+  health_ok: 'The result of `health --every` has changed, and its level is ok.',
+  health_warning: 'The result of `health --every` has changed, and its level is warning.',
+  health_critical: 'The result of `health --every` has changed, and its level is critical.',
+};
