@@ -99,3 +99,37 @@ test('a damaged record is refused as such', async () => {
   });
   await fc.assert(property, seeded(300));
 });
+
+const quorum = (name: string, args = {}) => ({ ...queue(name, { type: 'quorum', arguments: args }), type: 'quorum' });
+
+test('a move to RabbitMQ 4 keeps unlimited retries, and the way back leaves those policies behind', () => {
+  const cap = { name: 'cap', pattern: '^capped', 'apply-to': 'queues', priority: 0, definition: { 'max-length': 90 } };
+  const queues = [quorum('plain'), quorum('capped'), quorum('few', { 'x-delivery-limit': 5 })];
+  const blue = definitions('3.13.7', { queues, operatorPolicies: [cap] });
+  const { retries, found } = judge(blue, definitions('4.2.5', { queues: [quorum('invoices')] }));
+  expect(retries.policies).toMatchObject([
+    { name: 'cap-quorum', definition: { 'max-length': 90, 'delivery-limit': 100_000 } },
+    { name: 'keep-retries', pattern: expect.stringContaining('(?!(?:invoices)') },
+  ]);
+  expect(found.filter(({ check }) => check !== 'routing')).toMatchObject([
+    { check: 'delivery-limit', level: 'warning' },
+  ]);
+
+  const green = definitions('4.2.5', { queues, operatorPolicies: [cap, ...retries.policies] });
+  const settled = { policyWrites: [], retries: { policies: [] }, found: [] };
+  expect(judge(blue, green)).toMatchObject(settled);
+  expect(judge(green, { ...blue, handedOver: new Set() })).toMatchObject(settled);
+});
+
+test('a target whose operator policies are read-only blocks until the operator chooses a delivery limit', () => {
+  const [queues, hosted] = [[quorum('plain')], definitions('4.2.5', { isHosted: true })];
+  expect(judge(definitions('3.13.7', { queues }), hosted)).toMatchObject({
+    retries: { policies: [] },
+    found: [{ check: 'delivery-limit', level: 'blocker', override: 'message-loss' }],
+  });
+  const policies = [
+    { vhost: 'shop', name: 'p', pattern: '.', 'apply-to': 'quorum_queues', definition: { 'delivery-limit': 20 } },
+  ];
+  expect(judge(definitions('3.13.7', { queues, policies }), hosted).found).toEqual([]);
+  expect(judge(definitions('4.0.5', { queues }), hosted).found).toEqual([]);
+});

@@ -19,6 +19,7 @@ import { topicPermissionNeedsExchange } from '../../versions/refusals/field-type
 import { type Broker, type CheckedKind, findRefusals, type Refusal } from '../../versions/refusals/refusals.ts';
 import type { Definitions } from './definitions.ts';
 import { portableBinding } from './mqtt-sessions.ts';
+import { planMovedRetries, withoutKeptRetries } from './retries.ts';
 import { compareSettings, fingerprintOf, isPolicy, settingText } from './settings.ts';
 
 export type Comparison = ReturnType<typeof compareDefinitions>;
@@ -27,7 +28,8 @@ export type Comparison = ReturnType<typeof compareDefinitions>;
  * An auto-delete queue is only wanted `withSurvivors`, once the clients are out: until then it may belong to one, and
  * its copy would fill for ever.
  */
-export function compareDefinitions(source: Definitions, target: Definitions, broker: Broker, withSurvivors = false) {
+export function compareDefinitions(read: Definitions, target: Definitions, broker: Broker, withSurvivors = false) {
+  const source = withoutKeptRetries(read, target);
   const refused: (Refusal & { readonly object: string })[] = [];
   const accepts = (kind: CheckedKind, fields: Fields, object: string) => {
     const found = refusalsOf(kind, fields, broker);
@@ -88,6 +90,7 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
   };
   const [own, operators] = [writesOf('policies', 'policies'), writesOf('operatorPolicies', 'operator-policies')];
   const policyWrites = [...own.writes, ...operators.writes];
+  const policiesAfter = { policies: [...own.after.values()], operatorPolicies: [...operators.after.values()] };
   const granted = new Set(target.permissions.map(canonicalJson));
   const there = { users: byName(target.users), queues: byName(target.queues), exchanges: byName(target.exchanges) };
   const differs = (kind: 'queues' | 'exchanges', one: Fields, other: Fields | undefined) =>
@@ -134,7 +137,9 @@ export function compareDefinitions(source: Definitions, target: Definitions, bro
         ? [other]
         : [];
     }),
-    policiesAfter: { policies: [...own.after.values()], operatorPolicies: [...operators.after.values()] },
+    policiesAfter,
+    /** Its policies only raise a limit, so they are no part of `policyWrites` and `policiesAfter`. */
+    retries: planMovedRetries(source, target, queues, policiesAfter),
   };
 }
 

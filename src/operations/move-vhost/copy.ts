@@ -67,13 +67,15 @@ async function lend(to: Side, before: Permission | undefined): Promise<void> {
 const hasOwnType = ({ vhost }: Definitions): boolean => ![undefined, 'undefined'].includes(vhost?.default_queue_type);
 
 /** Policies come first, so that no queue is ever without its settings. */
-export async function copyPolicies(to: Side, { policyWrites, settings }: Comparison): Promise<void> {
+export async function copyPolicies(to: Side, { policyWrites, retries, settings }: Comparison): Promise<void> {
   const { api, vhost } = to;
   for (const { name, kind, policy } of policyWrites) {
     await (policy
       ? putPolicy(api, vhost, name, policyBody(given('policy', policy)), kind)
       : deletePolicy(api, vhost, name, kind));
   }
+  for (const policy of retries.policies)
+    await putPolicy(api, vhost, policy.name, policyBody(policy), 'operator-policies');
   // The old limit could refuse the queues. The new one follows them.
   if (settings.changes.some(({ kind, name, replaces }) => kind === 'limit' && name === 'max-queues' && replaces))
     await setLimit(to, 'max-queues', undefined);

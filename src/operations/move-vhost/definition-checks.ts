@@ -14,6 +14,7 @@ import { permitsAll, refusedRetries } from '../../queues/rules/entrance.ts';
 import { policyDefinitionOf } from '../../queues/rules/policy.ts';
 import { bytesIn, lengthLimitsOf } from '../../queues/rules/room.ts';
 import { bindingText } from '../../queues/rules/routes.ts';
+import { highDeliveryLimit } from '../../run-options/conversion.ts';
 import { about } from '../../runs/vhosts/findings.ts';
 import { commandInCluster, commandToType, lines } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
@@ -22,6 +23,7 @@ import { type Comparison, isCopied } from './compare.ts';
 import type { Definitions } from './definitions.ts';
 import { lacksOptions } from './mqtt-sessions.ts';
 import type { MoveOptions } from './options.ts';
+import { retryFindings } from './retries.ts';
 import { isPolicy, settingText } from './settings.ts';
 
 export interface Judged {
@@ -37,6 +39,7 @@ export const definitionVerdicts = (judged: Judged): readonly Verdict[] => [
   ...toVerdicts('definitions', [...refusals(judged), ...conflicts(judged)], 'the target accepts the definitions'),
   ...toVerdicts('replicas', lostMirrors(judged), 'no queue loses its mirrors'),
   ...toVerdicts('policies', otherSettings(judged), 'every queue keeps the settings of its policies'),
+  ...toVerdicts('delivery-limit', retries(judged), ''),
   ...toVerdicts('users', users(judged), 'the users keep their passwords and permissions'),
   ...toVerdicts('routing', routing(judged), 'the routing stays the same'),
   ...toVerdicts('not-copied', notCopied(judged), ''),
@@ -111,6 +114,9 @@ const lostMirrors = ({ options, target, comparison }: Judged): readonly RunFindi
     ),
   );
 
+const retries = ({ options, target, comparison }: Judged): readonly RunFinding[] =>
+  retryFindings(options, comparison.retries, target, levelOfMove(options));
+
 /** A policy of the target or of its provider can outrank a copied one, and a provider's policy is not copied. */
 function otherSettings({ options, source, target, comparison }: Judged): readonly RunFinding[] {
   const changes = comparison.queues.flatMap(({ name, definition }) => {
@@ -119,7 +125,11 @@ function otherSettings({ options, source, target, comparison }: Judged): readonl
       policyDefinitionOf(definition, source, source.version),
       policyDefinitionOf(queue, comparison.policiesAfter, target.version),
     ].map((settings) => withoutKeys(settings, /^(ha-|queue-(master-locator|mode|version)$)/));
+    // The high limit on RabbitMQ 4 stands for no limit on RabbitMQ 3.
+    const limitOn = ({ version }: Definitions, settings: typeof before) =>
+      settings['delivery-limit'] ?? (hasFeature(version, 'default_delivery_limit') ? undefined : highDeliveryLimit);
     return Object.keys({ ...before, ...after })
+      .filter((key) => key !== 'delivery-limit' || limitOn(source, before) !== limitOn(target, after))
       .filter(
         (key) =>
           canonicalJson(before[key] ?? noLimit[key] ?? null) !== canonicalJson(after[key] ?? noLimit[key] ?? null),

@@ -224,7 +224,7 @@ export function targetRisks(judged: Judged, seconds: number): readonly RunFindin
 }
 
 function risks({ options, source, target, moving, seconds, comparison }: MoveSurvey): readonly RunFinding[] {
-  const { from, to, vhost } = options;
+  const { from, to } = options;
   const level = levelOfMove(options);
   const lasting = moving.filter(({ definition }) => !definition.auto_delete);
   const where = (test: (queue: QueueFacts) => boolean) => lasting.filter(test);
@@ -272,14 +272,6 @@ function risks({ options, source, target, moving, seconds, comparison }: MoveSur
       'warning',
       where((queue) => Number.isFinite(queue.messageTtl) && hasDeadLetters(queue)),
       `the TTL of each waiting message starts again on ${to}, so these queues dead-letter their messages late`,
-    ),
-    ...about(
-      'warning',
-      gains('default_delivery_limit')
-        ? where(({ type, deliveryLimit }) => type === 'quorum' && deliveryLimit === undefined)
-        : [],
-      `RabbitMQ ${target.version} gives these quorum queues a delivery limit of 20`,
-      `To keep their messages, set the policy key delivery-limit or dead-letter-exchange in ${vhost}.`,
     ),
     ...about(
       'warning',

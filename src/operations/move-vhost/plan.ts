@@ -34,6 +34,7 @@ import { clusterVerdicts, linksIn, type MoveSurvey, messageVerdicts, type SideSu
 import { moveOptionsOf, type OpenCluster, type VhostMovePlan } from './options.ts';
 import { isStillClosed, readRecords } from './record.ts';
 import { recordSizeVerdicts } from './record-size.ts';
+import { refusedLimitVerdicts } from './retries.ts';
 import { lanes } from './side.ts';
 import { targetVerdicts } from './target-checks.ts';
 import { withheldFindings } from './withheld.ts';
@@ -83,6 +84,7 @@ export async function planMove(
     ...(await recordSizeVerdicts(survey)),
     ...(isRest ? [] : [...definitionVerdicts(survey), ...(await targetVerdicts(other.api, survey, true))]),
     ...(isRest ? [] : [...(await clientVerdicts(survey)), ...(await ringsOf(survey))]),
+    ...(isRest ? [] : await refusedLimitVerdicts(cluster.api, comparison.retries)),
     ...(isRest ? toVerdicts('left-behind', withheld, '') : messageVerdicts(survey, withheld)),
     ...(isRest || definitionsOnly ? [] : await autoDeleteVerdicts(survey)),
     ...(definitionsOnly || (isRest && messages !== 0)

@@ -3,7 +3,7 @@
 
 import type { ManagementApi } from '../../api/management-api.ts';
 import { hasReadOnlyOperatorPolicies, hasStatisticsDisabled } from '../../api/overview.ts';
-import { listPolicies } from '../../api/policies.ts';
+import { listPolicies, type Policy } from '../../api/policies.ts';
 import type { Queue } from '../../api/queues.ts';
 import { joinNames, queueName, queueSubjects } from '../../checks/finding.ts';
 import type { RunFinding } from '../../checks/preflight/verdict.ts';
@@ -66,11 +66,23 @@ export async function planRetries(api: ManagementApi, all: readonly Queue[], ver
   };
 }
 
-function planVhost(vhost: string, quorum: readonly Queue[], present: VhostPolicies, version: string) {
+/** Plans the policies for these quorum queues, on a broker of `version`. The `foreign` ones keep what they have. */
+export function planVhost(
+  vhost: string,
+  quorum: readonly Queue[],
+  present: VhostPolicies,
+  version: string,
+  foreign: readonly Queue[] = [],
+) {
   const policies = present.operatorPolicies.map(withDefaults);
-  const users = quorum.map((queue) => {
+  const limitOf = (queue: Queue) => {
+    const policy = policyDefinitionOf(queue, present, version);
+    if ((queue.arguments?.['x-delivery-limit'] ?? policy['delivery-limit']) === undefined) return undefined;
+    return deliveryLimitOf(queue, policy, version) ?? Infinity;
+  };
+  const users = [...quorum, ...foreign].map((queue, index) => {
     const user = { name: queue.name ?? '', type: 'quorum' };
-    const limit = deliveryLimitOf(queue, policyDefinitionOf(queue, present, version), version);
+    const limit = index < quorum.length ? limitOf(queue) : Infinity;
     return { ...user, queue, limit, ...currentPolicy(policies, { ...user, reported: queue.operator_policy }, version) };
   });
   const unlimited = users.filter(({ limit }) => limit === undefined);
@@ -104,8 +116,12 @@ function planVhost(vhost: string, quorum: readonly Queue[], present: VhostPolici
   };
 }
 
+/** True for an operator policy as `planVhost` makes it. */
+export const keepsRetries = ({ name = '', definition }: Policy): boolean =>
+  /(^keep-retries|-quorum)(-\d+)?$/.test(name) && definition?.['delivery-limit'] === highDeliveryLimit;
+
 /** Some versions of NServiceBus start only if they can set the limit of their queue themselves. */
-async function refusingEndpoints(api: ManagementApi, queues: readonly Queue[]): Promise<readonly RunFinding[]> {
+export async function refusingEndpoints(api: ManagementApi, queues: readonly Queue[]): Promise<readonly RunFinding[]> {
   if (await hasStatisticsDisabled(api)) return [];
   const { checksLimit, acceptsHighLimit } = nServiceBus;
   const names = new Set(queues.map(({ vhost, name }) => queueName(vhost, name)));
