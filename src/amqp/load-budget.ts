@@ -50,6 +50,15 @@ export class LoadBudget {
     });
   }
 
+  /** Returns how many of these messages, with `bytes` in all, do not fit now. Undefined if the queue's size is unknown. */
+  async excess(messages: number, bytes: number, signal?: AbortSignal): Promise<number | undefined> {
+    const { maxLength, maxBytes } = this.#limits;
+    const used = Number.isFinite(maxBytes) && bytes > 0 ? await this.#usedBytes(signal) : 0;
+    if (used === undefined) return undefined;
+    const bySize = used + bytes > maxBytes ? Math.ceil(((used + bytes - maxBytes) * messages) / bytes) : 0;
+    return Math.max(bySize, (await this.#gauges.count()) + messages - maxLength);
+  }
+
   /** The broker has only samples of a queue's size. This waits for one that shows the current count. */
   async #usedBytes(signal: AbortSignal | undefined): Promise<number | undefined> {
     for (let waited = 0; ; waited += pause) {

@@ -4,14 +4,15 @@ import { mapNotFound } from '../api/refusals.ts';
 import { getExchange } from '../api/topology.ts';
 import { type CurrentUser, getCurrentUser } from '../api/users.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { CliError, DataError } from '../errors.ts';
+import { CliError, DataError, Interrupted } from '../errors.ts';
 import { counted } from '../format/prose.ts';
+import type { Loss } from '../queues/loss.ts';
 import { changeQueueCommand } from '../queues/rules/arguments.ts';
 import { entranceOf, openEntrance, refusedRetries, visiblePermissions } from '../queues/rules/entrance.ts';
-import { findDroppingQueues } from '../queues/rules/overflow.ts';
+import { findDroppingQueues, limitText, overflowLoss } from '../queues/rules/overflow.ts';
 import { limitOf, policyDefinitionOf, readVhostPolicies } from '../queues/rules/policy.ts';
-import { readReadySample } from '../queues/rules/queue-facts.ts';
-import { queuesReachedBy, reachedQueues, readRoutes } from '../queues/rules/routes.ts';
+import { type QueueFacts, readReadySample } from '../queues/rules/queue-facts.ts';
+import { queuesReachedBy, type Routes, reachedQueues, readRoutes } from '../queues/rules/routes.ts';
 import { fileError } from '../system/file-error.ts';
 import { decodeChunks, EncodingError } from '../text/text-input.ts';
 import { Confirms } from './confirms.ts';
@@ -35,6 +36,9 @@ export interface LoadRequest {
   /** The file, or `stdin`. */
   readonly source: string;
   readonly input: AsyncIterable<Uint8Array>;
+  /** Reads the same input in advance. Absent if it can be read only once. */
+  readonly preview: (() => AsyncIterable<Uint8Array>) | undefined;
+  readonly isDryRun: boolean;
   readonly fromLine: number;
   readonly allowsInexact: boolean;
   readonly allowsOverflow: boolean;
@@ -49,17 +53,24 @@ export interface LoadContext {
   readonly cluster: Cluster;
   readonly signal: AbortSignal;
   note(line: string): void;
+  acceptSideEffects(find: () => Promise<readonly Loss[]>): Promise<void>;
 }
 
 /** Twice the largest body, for its escapes, and room for the properties. */
 const maxLineLength = 260 * 2 ** 20;
 
-/** Publishes the lines of a message file, and returns how many the broker confirmed. An error says where to continue. */
+/**
+ * Publishes the lines of a message file, and returns how many the broker confirmed, or in a dry run how many there are.
+ * An error says where to continue.
+ */
 export async function loadMessages(request: LoadRequest, context: LoadContext): Promise<number> {
   const { vhost, amqpUrl: url } = request;
   const { cluster, signal, note } = context;
   const target = await checkTarget(request, cluster);
-  const [user, { dropping, reach }] = await Promise.all([getCurrentUser(cluster.api), findReach(request, cluster)]);
+  const [user, { dropping, reach, surelyReach }] = await Promise.all([
+    getCurrentUser(cluster.api),
+    findReach(request, cluster),
+  ]);
   const session = await openAmqp(cluster, { vhost, url, signal, name: 'rabbitctl (load-messages)', warn: note });
   const budgets = new Map(
     dropping.map((queue) => [
@@ -72,9 +83,32 @@ export async function loadMessages(request: LoadRequest, context: LoadContext): 
   );
   const budgetsOf = (message: Message) =>
     budgets.size === 0 ? [] : reach(message).flatMap((name) => budgets.get(name) ?? []);
+  /** Consumers may make room during the load, so their queue is judged by the first message alone. */
+  const overflowOf = async (queue: QueueFacts, amount: Amount | undefined): Promise<Loss | undefined> => {
+    const budget = budgets.get(queue.name);
+    const excess = amount && budget ? await budget.excess(amount.messages, amount.bytes, signal) : 0;
+    if (excess === 0) return undefined;
+    const { consumers } = await countQueue(session, cluster, vhost, queue.definition);
+    if (consumers === 0 || (await budget?.excess(1, 1, signal)) !== 0) return overflowLoss(vhost, queue, excess);
+    if (request.isDryRun)
+      note(`The load stops at the ${limitText(queue)} of queue "${queue.name}", unless its consumers keep up.`);
+    return undefined;
+  };
   const wayIn = new WayIn(cluster.api, vhost, (queue) => openForLoad(context, vhost, queue));
   const warn = (text: string) => note(`Warning: ${text}`);
   try {
+    if (request.preview && (request.isDryRun || dropping.length > 0)) {
+      const { total, amounts, fault } = await measure(request.preview(), request, { user, signal }, surelyReach);
+      const losses: Loss[] = [];
+      for (const queue of dropping) {
+        const loss = await overflowOf(queue, amounts.get(queue.name));
+        if (loss) losses.push(loss);
+        // The load goes on only if the operator accepts this loss.
+        if (loss || request.allowsOverflow) budgets.delete(queue.name);
+      }
+      await context.acceptSideEffects(async () => losses);
+      if (request.isDryRun) return fault ? await Promise.reject(fault) : total;
+    }
     if (target?.type === 'quorum' && Number.isFinite(target.expires)) warn(quorumLeaseText(vhost, target));
     return await keepingLeases(cluster, target ? [target] : [], { vhost, url, warn }, () =>
       publishLines(request, { session, wayIn, budgetsOf, user, signal }),
@@ -105,15 +139,71 @@ async function checkTarget({ vhost, target }: LoadRequest, cluster: Cluster) {
 }
 
 /** Returns the queues that would drop their oldest messages, and those that a message reaches. Other full queues stop a load by refusing. */
-async function findReach({ vhost, target, allowsOverflow }: LoadRequest, cluster: Cluster) {
-  const find = async (names?: readonly string[]) => (allowsOverflow ? [] : findDroppingQueues(cluster, vhost, names));
-  if ('queue' in target) return { dropping: await find([target.queue]), reach: () => [target.queue] };
+async function findReach({ vhost, target, allowsOverflow, preview }: LoadRequest, cluster: Cluster) {
+  const isIdle = allowsOverflow && preview === undefined;
+  const find = async (names?: readonly string[]) => (isIdle ? [] : findDroppingQueues(cluster, vhost, names));
+  if ('queue' in target) {
+    const reach = () => [target.queue];
+    return { dropping: await find(reach()), reach, surelyReach: reach };
+  }
   const { exchange } = target;
-  const routes = exchange === '' || allowsOverflow ? new Map() : await readRoutes(cluster.api, vhost);
+  const routes: Routes = exchange === '' || isIdle ? new Map() : await readRoutes(cluster.api, vhost);
+  const along =
+    (some: Routes) =>
+    ({ routingKey, properties }: Message) =>
+      queuesReachedBy(some, exchange, routingKey, properties.headers);
   return {
     dropping: await find(exchange === '' ? undefined : reachedQueues(routes, { exchange })),
-    reach: ({ routingKey, properties }: Message) => queuesReachedBy(routes, exchange, routingKey, properties.headers),
+    reach: along(routes),
+    // An exchange of another type, such as a hash exchange, may choose any one of its queues.
+    surelyReach: along(new Map([...routes].filter(([, { type }]) => /^(direct|fanout|topic|headers)$/.test(type)))),
   };
+}
+
+interface Amount {
+  readonly messages: number;
+  readonly bytes: number;
+}
+
+/** Adds up what each queue would get. Like the load, it ends at the first line with a `fault`. */
+async function measure(
+  input: AsyncIterable<Uint8Array>,
+  request: LoadRequest,
+  { user, signal }: Pick<Publishing, 'user' | 'signal'>,
+  reach: (message: Message) => readonly string[],
+) {
+  const { source, fromLine } = request;
+  const amounts = new Map<string, Amount>();
+  let [line, total] = [1, 0];
+  if (input instanceof Readable) addAbortSignal(signal, input);
+  try {
+    for await (const texts of splitLines(input, source)) {
+      for (const text of texts) {
+        if (line >= fromLine && /\S/.test(text)) {
+          const message = acceptLine(text, request, user);
+          for (const name of reach(message)) {
+            const { messages = 0, bytes = 0 } = amounts.get(name) ?? {};
+            amounts.set(name, { messages: messages + 1, bytes: bytes + message.body.length });
+          }
+          total++;
+        }
+        line++;
+      }
+    }
+    if (fromLine > line) throw new DataError(`the input ends before line ${fromLine}`);
+    return { total, amounts };
+  } catch (error) {
+    if (signal.aborted) throw new Interrupted('interrupted', { cause: error });
+    if (!(error instanceof DataError)) throw fileError(error, source, 'read');
+    return { total, amounts, fault: atLine(error, line, source) };
+  }
+}
+
+/** An encoding error names the input itself, and may lie in a later line. */
+function atLine<T>(error: T, line: number, source: string): T {
+  if (error instanceof CliError && !(error instanceof EncodingError))
+    error.message = `line ${line} of ${source}: ${error.message}`;
+  return error;
 }
 
 /** Opens the queue's entrance, and warns of consumers that cannot retry through it. Throws AccessRefused. */
@@ -180,10 +270,7 @@ async function publishLines(request: LoadRequest, { session, wayIn, budgetsOf, u
   }
   await confirms.awaitRest();
   const open = confirms.firstOpen;
-  const error = open?.error ?? failure;
-  // An encoding error names the input itself, and may lie in a later line.
-  if (error instanceof CliError && !(error instanceof EncodingError))
-    error.message = `line ${open?.line ?? line} of ${source}: ${error.message}`;
+  const error = atLine(open?.error ?? failure, open?.line ?? line, source);
   const next = Math.max(fromLine, open?.line ?? line);
   const loaded = `${counted(confirms.confirmed, 'message')} ${confirms.confirmed === 1 ? 'was' : 'were'} loaded.`;
   const repeats = open?.repeats ? [`Continuing can duplicate up to ${counted(open.repeats, 'message')}.`] : [];

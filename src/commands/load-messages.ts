@@ -1,3 +1,4 @@
+import { createReadStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo } from '../cli/declaration/access.ts';
@@ -6,7 +7,7 @@ import { amqpUrl } from '../cli/flags/queues.ts';
 import { timeoutInMs } from '../cluster/node-clients.ts';
 import { UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
-import { type Result, value } from '../format/result.ts';
+import { nothing, type Result, value } from '../format/result.ts';
 import type { loadedMessages } from '../output/answers/queues.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import { readingFile } from '../system/file-error.ts';
@@ -28,6 +29,7 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
   static override guide = 'docs/messages.md';
   static override takesRetry = false;
   static override stopsGracefully = true;
+  static override showsDryRun = true;
   static override readonly formatter = 'string';
   static override args = { file: optional(text('file to read; if omitted or -, stdin')) };
   static override flags = {
@@ -58,13 +60,20 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
     const file = args.file === '-' ? undefined : args.file;
     const { loadMessages } = await import('../amqp/load.ts');
     const handle = file === undefined ? undefined : await readingFile(file, () => open(file));
+    const input = handle?.createReadStream() ?? stdin();
+    const isDryRun = flags['dry-run'] === true;
+    // A pipe can be read only once, which is enough for a dry run.
+    const again =
+      file !== undefined && (await handle?.stat())?.isFile() ? () => createReadStream(file, { start: 0 }) : undefined;
     const loading = loadMessages(
       {
         vhost,
         target: queue === undefined ? { exchange: exchange === 'amq.default' ? '' : exchange } : { queue },
         routingKey: flags['routing-key'],
         source: file ?? 'stdin',
-        input: handle?.createReadStream() ?? stdin(),
+        input,
+        preview: isDryRun ? () => input : again,
+        isDryRun,
         fromLine: flags['from-line'] ?? 1,
         allowsInexact: flags['allow-inexact'],
         allowsOverflow: flags['allow-message-loss'],
@@ -75,11 +84,15 @@ export default class LoadMessages extends BaseCommand<typeof LoadMessages> {
       this.context,
     );
     const loaded = await loading.finally(() => handle?.close());
+    const target = queue === undefined ? `exchange "${exchange}"` : `queue "${queue}"`;
+    if (isDryRun) {
+      this.context.note(`The command would load ${counted(loaded, 'message')} into ${target}.`);
+      return nothing;
+    }
     if (outputFormat !== 'text')
       return reportResult<typeof loadedMessages>(
         asReport({ vhost, ...(queue === undefined ? { exchange } : { queue }), loaded }),
       );
-    const target = queue === undefined ? `exchange "${exchange}"` : `queue "${queue}"`;
     return value(`Loaded ${counted(loaded, 'message')} into ${target}.`);
   }
 

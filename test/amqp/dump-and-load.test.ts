@@ -189,26 +189,47 @@ const routesTo = (...queues: readonly { readonly name: string }[]) => ({
 });
 
 it.each([
-  [{}, { loaded: 4, next_line: 5 }],
-  [{ 'allow-message-loss': true }, undefined],
-])('load-messages --exchange with %j stops before a bound queue drops a message', async (flags, details) => {
-  let ready = 1;
-  fakeSession({
-    count: async () => ({ ready, consumers: 0 }),
-    publish: async ({ routingKey }) => {
-      if (routingKey === 'short') ready++;
-      return 'confirmed';
-    },
-  });
-  const keys = ['short', 'long', 'long', 'short', 'short'];
-  writeFileSync(file, keys.map((key) => JSON.stringify({ version: 1, routing_key: key, payload: '' })).join('\n'));
-  const queues = [
-    { name: 'short', type: 'classic', arguments: { 'x-max-length': 3 } },
-    { name: 'long', type: 'classic' },
-  ];
-  const answers = { ...administrator, ...routesTo(...queues) };
-  const { error } = await runCommand(loadMessages, { args: { file }, flags: { exchange: 'e', ...flags }, answers });
-  expect(error?.details).toEqual(details);
+  ['a file', {}, 0, 0, 69],
+  ['a file', { 'dry-run': true }, 0, 0, 69],
+  ['a file', { 'allow-message-loss': true }, 0, 3, undefined],
+  ['a file', { 'allow-message-loss': true, 'dry-run': true }, 0, 0, undefined],
+  ['a file', { 'from-line': 2, 'dry-run': true }, 0, 0, undefined],
+  ['a file', {}, 1, 2, 69],
+  ['a file', { 'dry-run': true }, 1, 0, undefined],
+  ['stdin', {}, 0, 2, 69],
+  ['stdin', { 'dry-run': true }, 0, 0, 69],
+])(
+  'loading %s with %j into a short queue with %i consumers sends it %i messages',
+  async (source, flags, consumers, sent, code) => {
+    let ready = 1;
+    fakeSession({
+      count: async () => ({ ready, consumers }),
+      publish: async ({ routingKey }) => {
+        if (routingKey === 'short') ready++;
+        return 'confirmed';
+      },
+    });
+    const keys = ['short', 'long', 'long', 'short', 'short'];
+    writeFileSync(file, keys.map((key) => JSON.stringify({ version: 1, routing_key: key, payload: '' })).join('\n'));
+    const queues = [
+      { name: 'short', type: 'classic', arguments: { 'x-max-length': 3 } },
+      { name: 'long', type: 'classic' },
+    ];
+    const answers = { ...administrator, ...routesTo(...queues) };
+    const input = source === 'stdin' ? { stdin: readFileSync(file) } : { args: { file } };
+    const { error } = await runCommand(loadMessages, { ...input, flags: { exchange: 'e', ...flags }, answers });
+    expect([ready - 1, error?.exitCode]).toEqual([sent, code]);
+    if (code) expect(error?.hint).toMatch(sent ? /4 messages were loaded/ : /"short".*drops about 1 of its oldest/);
+  },
+);
+
+it('a dry run of load-messages fails at the line at which the load would', async () => {
+  fakeSession();
+  writeFileSync(file, '{"version":1,"payload":"a"}\nbroken');
+  const answers = { ...administrator, ...routesTo() };
+  const flags = { exchange: 'e', 'dry-run': true };
+  const { error } = await runCommand(loadMessages, { args: { file }, flags, answers });
+  expect(error).toMatchObject({ exitCode: 65, message: expect.stringContaining(`line 2 of ${file}`) });
 });
 
 it('load-messages names the first refused line, even if its answer comes after a later error', async () => {
