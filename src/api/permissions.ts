@@ -60,6 +60,10 @@ export async function listVhostTopicPermissions(
   return expectList(api, await api.request('GET', path`vhosts/${vhost}/topic-permissions`));
 }
 
+export async function listAllTopicPermissions(api: ManagementApi): Promise<readonly TopicPermission[]> {
+  return expectList(api, await api.request('GET', path`topic-permissions`));
+}
+
 /** Lists a user's topic permissions in all virtual hosts. Throws NotFound. */
 export async function listUserTopicPermissions(api: ManagementApi, user: string): Promise<readonly TopicPermission[]> {
   return expectList(api, await api.request('GET', path`users/${user}/topic-permissions`));

@@ -26,6 +26,7 @@ import { DataError, NotFound, Unavailable, UsageError } from '../errors.ts';
 import { counted } from '../format/prose.ts';
 import { nothing, type Result, value } from '../format/result.ts';
 import { visible } from '../format/visible.ts';
+import { importedPermissionLosses } from '../losses/imported-permissions.ts';
 import type { Loss } from '../queues/loss.ts';
 import { withQuorumQueueHint } from '../queues/mirroring.ts';
 import { EncodingError } from '../text/text-input.ts';
@@ -106,7 +107,9 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
         : await describeKeptQueueType(api, parsed, placed.vhost);
     if (keptType !== undefined) note(`Warning: ${keptType}`);
     if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
-    await this.context.acceptSideEffects(async () => (placed ? this.losses(placed) : unreadPolicies(rabbitmq)));
+    await this.context.acceptSideEffects(async () =>
+      placed ? this.losses(placed, rabbitmq) : unreadPolicies(rabbitmq),
+    );
     if (flags['dry-run'] && placed !== undefined) {
       await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.ts');
@@ -156,9 +159,13 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     return this.flags.verify || this.flags['prune-bindings'];
   }
 
-  private async losses(placed: PlacedDefinitions): Promise<readonly Loss[]> {
+  private async losses(placed: PlacedDefinitions, version: string): Promise<readonly Loss[]> {
     const { context } = this;
-    const found = [policyLosses(context, policyWritesOf(placed)), importLosses(context.cluster, placed.objects)];
+    const found = [
+      policyLosses(context, policyWritesOf(placed)),
+      importLosses(context.cluster, placed.objects),
+      importedPermissionLosses(context, placed.objects, version),
+    ];
     return (await Promise.all(found)).flat();
   }
 
