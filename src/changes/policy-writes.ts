@@ -6,6 +6,7 @@ import { erlangBinary, evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
 import type { NodeVersion } from '../cluster/cluster.ts';
 import { isServerError } from '../cluster/fallback.ts';
 import { operatorPolicyOf } from '../definitions/document.ts';
+import { lostAlternates } from '../definitions/lost-alternates.ts';
 import { factsFromNode, factsOverHttp, factsQuestion, type PolicyFacts } from '../definitions/policy-facts.ts';
 import { judgeByFacts, type PolicyWrite } from '../definitions/policy-losses.ts';
 import { restartedLinks } from '../definitions/restarted-links.ts';
@@ -35,28 +36,20 @@ function withNearestKeys(error: unknown): unknown {
 
 type WriteContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool' | 'signal'>;
 
-/** What writing these policies in this order would cost the existing queues, for the gate. Throws API errors. */
+/** What writing these policies in this order would cost the existing queues and exchanges, for the gate. Throws API errors. */
 export async function policyLosses(context: WriteContext, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> {
   if (writes.length === 0) return [];
-  const facts = httpFacts(context);
-  let stored: readonly Policy[] = [];
-  const policies: PolicyFacts['policies'] = async (kind, vhosts) => {
-    const listed = await facts.policies(kind, vhosts);
-    if (kind === 'policies') stored = listed;
-    return listed;
-  };
-  const losses = await judge({ ...facts, policies }, writes);
-  return [...losses, ...(await restartedLinks(context.cluster.api, stored, writes))];
+  return judge(httpFacts(context), writes, (stored) => restartedLinks(context.cluster.api, stored, writes));
 }
 
-/** For `sideEffects`. The policy is cleared if `write` has none, and its dead letter exchange is meant to go with it. */
+/** For `sideEffects`. The policy is cleared if `write` has none, and its exchanges are meant to go with it. */
 export async function lossesOfWrite(
   context: WriteContext,
   write: PolicyWrite,
   httpError: unknown,
 ): Promise<readonly Loss[]> {
   const { vhost, name, policy } = write;
-  const writes = [{ ...write, endsDeadLettering: policy === undefined }];
+  const writes = [{ ...write, endedKeys: policy ? [] : ['dead-letter-exchange', 'alternate-exchange'] }];
   const pattern = erlangBinary(policy?.pattern ?? '(?!)');
   const expression = factsQuestion({ vhost: erlangBinary(vhost), name: erlangBinary(name), pattern });
   const onNode = () => judgeOnNode(context, expression, httpError, async () => writes);
@@ -142,8 +135,19 @@ async function judgeOnNode(
   return judge(facts, await writesOf(facts));
 }
 
-async function judge(facts: PolicyFacts, writes: readonly PolicyWrite[]): Promise<readonly Loss[]> {
+/** `findMore` gets the stored policies, which are read only once. */
+async function judge(
+  facts: PolicyFacts,
+  writes: readonly PolicyWrite[],
+  findMore?: (stored: readonly Policy[]) => Promise<readonly Loss[]>,
+): Promise<readonly Loss[]> {
   const unknown: Loss[] = [];
+  let stored: readonly Policy[] = [];
+  const policies: PolicyFacts['policies'] = async (kind, vhosts) => {
+    const listed = await facts.policies(kind, vhosts);
+    if (kind === 'policies') stored = listed;
+    return listed;
+  };
   // A cluster that cannot list its queues may need this very policy, so the operator can accept the risk.
   const queues = (vhosts: readonly string[]) =>
     facts.queues(vhosts).catch((error: unknown) => {
@@ -151,7 +155,7 @@ async function judge(facts: PolicyFacts, writes: readonly PolicyWrite[]): Promis
       unknown.push(unjudged(error));
       return [];
     });
-  const { losses } = await judgeByFacts({ ...facts, queues }, writes);
+  const { losses } = await judgeByFacts({ ...facts, policies, queues }, writes);
   const largestFirst = losses.toSorted((one, other) => (other.messages ?? 1) - (one.messages ?? 1));
   return [
     ...unknown,
@@ -160,6 +164,8 @@ async function judge(facts: PolicyFacts, writes: readonly PolicyWrite[]): Promis
       effect,
       avoid: avoid.join('\n'),
     })),
+    ...(await lostAlternates(facts, stored, writes)),
+    ...((await findMore?.(stored)) ?? []),
   ];
 }
 

@@ -4,6 +4,8 @@ import { parseJson } from '../api/json.ts';
 import type { ManagementApi } from '../api/management-api.ts';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.ts';
 import { listQueues, type Queue } from '../api/queues.ts';
+import { type Exchange, exchangeItems } from '../api/topology.ts';
+import { collectItems } from '../async/items.ts';
 import { CheckFailed, NotFound } from '../errors.ts';
 import {
   type ContentsByQueue,
@@ -20,6 +22,7 @@ export interface PolicyFacts {
   version(): Promise<string>;
   policies(kind: PolicyKind, vhosts: readonly string[]): Promise<readonly Policy[]>;
   queues(vhosts: readonly string[]): Promise<readonly Queue[]>;
+  exchanges(vhosts: readonly string[]): Promise<readonly Exchange[]>;
   contents(wanted: readonly Tightening[]): Promise<ContentsByQueue>;
 }
 
@@ -32,6 +35,10 @@ export const factsOverHttp = (
   policies: (kind, vhosts) => readInVhosts(vhosts, (vhost) => listPolicies(api, vhost, kind).catch(noneIfMissing)),
   queues: (vhosts) =>
     readInVhosts(vhosts, (vhost) => listQueues(api, vhost, ['type', 'arguments', 'policy']).catch(noneIfMissing)),
+  exchanges: (vhosts) =>
+    readInVhosts(vhosts, (vhost) =>
+      collectItems(exchangeItems(api, vhost, ['name', 'arguments', 'policy'])).catch(noneIfMissing),
+    ),
   contents: (wanted) => readContents(api, wanted, fresh),
 });
 
@@ -42,7 +49,8 @@ function noneIfMissing(error: unknown): readonly never[] {
 
 /**
  * Asks for the facts about the queues that a write can reach: those that match its pattern, or that of the policy which it
- * replaces. Without `write`, those of all mirroring policies. Its fields are Erlang expressions.
+ * replaces. Without `write`, those of all mirroring policies. Exchanges come only if a policy has an alternate exchange.
+ * Its fields are Erlang expressions.
  */
 export const factsQuestion = (write?: Readonly<Record<'vhost' | 'name' | 'pattern', string>>): string => `
   Vhosts = ${write ? `[V || V <- [${write.vhost}], rabbit_vhost:exists(V)]` : 'rabbit_vhost:list_names()'},
@@ -60,12 +68,20 @@ export const factsQuestion = (write?: Readonly<Record<'vhost' | 'name' | 'patter
       arguments => maps:from_list([{K, A} || {K, _, A} <- amqqueue:get_arguments(R),
         re:run(K, "^x-(max-|overflow|expires|dead-letter-(exchange|strategy))") =/= nomatch, is_number(A) orelse is_binary(A)])}
     || V <- Vhosts, R <- rabbit_amqqueue:list(V), {resource, _, _, N} <- [amqqueue:get_name(R)], IsReached(V, N)],
+  Exchanges = [#{vhost => V, name => N, policy => case rabbit_policy:name(X) of none -> null; Has -> Has end,
+      arguments => maps:from_list([{K, A} || {<<"alternate-exchange">> = K, _, A} <- Args, is_binary(A)])}
+    || V <- Vhosts, lists:any(fun(#{definition := D}) -> binary:match(iolist_to_binary(D), <<"alternate-exchange">>) =/= nomatch end, Own),
+      X <- rabbit_exchange:list(V), [{_, {resource, _, _, N}}, {_, Args}] <- [rabbit_exchange:info(X, [name, arguments])]],
   AsText = fun(All) -> [P#{definition := iolist_to_binary(maps:get(definition, P))} || P <- All] end,
   io:put_chars(["facts ", base64:encode(iolist_to_binary(rabbit_json:encode(#{version => iolist_to_binary(rabbit_misc:version()),
-    policies => AsText(Own), 'operator-policies' => AsText(Operator), queues => Queues}))), "\\n"])`;
+    policies => AsText(Own), 'operator-policies' => AsText(Operator), queues => Queues, exchanges => Exchanges}))), "\\n"])`;
 
 type StoredPolicy = Omit<Policy, 'definition'> & { readonly definition: string };
-type Answer = Record<PolicyKind, readonly StoredPolicy[]> & { readonly version: string; readonly queues: Queue[] };
+type Answer = Record<PolicyKind, readonly StoredPolicy[]> & {
+  readonly version: string;
+  readonly queues: Queue[];
+  readonly exchanges: Exchange[];
+};
 
 /** Reads what `factsQuestion` has printed. Throws CheckFailed. */
 export function factsFromNode(output: string): PolicyFacts {
@@ -80,6 +96,7 @@ export function factsFromNode(output: string): PolicyFacts {
         definition: parseJson(policy.definition) as Record<string, unknown>,
       })),
     queues: async () => answer.queues,
+    exchanges: async () => answer.exchanges,
     contents: async (wanted) => new Map(wanted.map((one) => [one, numbersIn(one.queue.contents)])),
   };
 }

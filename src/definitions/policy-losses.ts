@@ -39,8 +39,8 @@ export interface PolicyWrite {
   readonly vhost: string;
   readonly name: string;
   readonly policy?: Policy | undefined;
-  /** True if the operator has asked for the end of this policy's dead letter exchange, which is then no side effect. */
-  readonly endsDeadLettering?: boolean;
+  /** The keys of this policy whose end the operator has asked for, which is then no side effect. */
+  readonly endedKeys?: readonly string[];
 }
 
 export interface PolicyJudgement {
@@ -198,15 +198,15 @@ function outcomeFor(
   const shielded = tightest(merged([ofPolicy.before], ofOperator.meanwhile));
   const kept = limitKeys.every((key) => shielded[key] >= old[key]) ? ofPolicy.before?.definition : undefined;
   const priority = own.keys().reduce((highest, one) => Math.max(highest, one.priority), 0) + 1;
-  const isNamed = () =>
-    writes.some(
-      ({ kind, name, endsDeadLettering }) => endsDeadLettering && kind === 'policies' && name === ofPolicy.before?.name,
-    );
-  const losesRoute = old.deadLetters && !last.deadLetters && !isNamed();
+  const losesRoute = old.deadLetters && !last.deadLetters && !endsKey(writes, ofPolicy.before, 'dead-letter-exchange');
   const switches = [switchText('policy', ofPolicy), switchText('operator policy', ofOperator)].flat();
   const shield = kept && { priority, definition: kept };
   return { queue, keys, limits, last, before, changed, losesRoute, switches, shield };
 }
+
+/** Whether the operator has asked for the end of this key of the policy. `writes` are those of its virtual host. */
+export const endsKey = (writes: readonly PolicyWrite[], policy: Policy | undefined, key: string): boolean =>
+  writes.some(({ kind, name, endedKeys }) => kind === 'policies' && name === policy?.name && endedKeys?.includes(key));
 
 function lossOf(outcome: NonNullable<ReturnType<typeof outcomeFor>>, contents: Contents | undefined): Loss | undefined {
   const { queue, limits, last, before, losesRoute, switches, shield } = outcome;

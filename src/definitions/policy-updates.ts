@@ -98,7 +98,7 @@ export async function planPolicyUpdates(
     vhost: policy.vhost,
     name: policy.name,
     policy,
-    endsDeadLettering: edit.unset.includes('dead-letter-exchange'),
+    endedKeys: edit.unset,
   }));
   return {
     updates: [...changed].map(([old, next]) => updateOf(api, edit.kind, old, next)),
