@@ -60,7 +60,8 @@ test('a server-named queue counts until its consumer has left it', async () => {
   expect(await findBacklogs(nodeWith([lines]), 'stop')).toMatchObject([{ name: 'amq.gen-new' }]);
 });
 
-const sideEffects = (node: object) => stopSideEffects({ node, flags: {} } as never, 'stop');
+const sideEffects = (node: object, flags = {}, stop: 'stop' | 'drain' = 'stop') =>
+  stopSideEffects({ node, flags } as never, stop);
 const unreached = "Error: unable to perform an operation on node 'rabbit@mq1'";
 
 test.each<[string, Answer]>([
@@ -71,6 +72,24 @@ test.each<[string, Answer]>([
   sleep.mockClear();
   expect(await sideEffects(nodeWith([answer]))).toEqual([]);
   expect(sleep).not.toHaveBeenCalled();
+});
+
+test('dead letters that flow to a queue of the node are a loss with an option of its own', async () => {
+  const args = { 'x-message-ttl': 1000, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work' };
+  const samples = { messages: 4, messages_details: { samples: [{ sample: 4, timestamp: 1 }] } };
+  const retry = { vhost: '/', name: 'retry', type: 'classic', node: 'rabbit@mq2', arguments: args, ...samples };
+  const withTargetOn = (node: string) => ({
+    ...nodeWith([''], {
+      'GET policies': [],
+      'GET queues': [retry, { vhost: '/', name: 'work', type: 'classic', node }],
+    }),
+    version: async () => ({ rabbitmq: '4.2.5' }),
+  });
+  const node = withTargetOn('rabbit@mq1');
+  expect(await sideEffects(node)).toMatchObject([{ effect: expect.stringContaining('dead-lettering now: retry') }]);
+  expect(await sideEffects(node, { 'allow-dead-letter-loss': true })).toEqual([]);
+  expect(await sideEffects(node, {}, 'drain')).toEqual([]);
+  expect(await sideEffects(withTargetOn('rabbit@mq2'))).toEqual([]);
 });
 
 test('a silent queue and a failed question are no pass', async () => {

@@ -72,7 +72,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
     'text/nearest.ts',
   ],
   lists: [...belowSubjects, 'async/clock.ts', 'async/poll.ts'],
-  losses: ['changes/', ...belowSubjects],
+  losses: ['changes/', 'checks/preflight/dead-letters.ts', 'checks/survey/exposed-consumers.ts', ...belowSubjects],
   changes: [...belowSubjects, 'async/clock.ts'],
   encryption: belowSubjects,
   'cli/flags/settings.ts': ['api/json.ts'],

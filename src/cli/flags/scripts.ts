@@ -51,6 +51,12 @@ export const allowMessageLoss = {
   'allow-message-loss': rabbitctlOnly(flag('go on even if messages or definitions are lost as a side effect')),
 };
 
+/** For a command that stops a node or moves leaders. The second flag leaves the guard for backlogs on. */
+export const allowLeaderLosses = {
+  ...allowMessageLoss,
+  'allow-dead-letter-loss': rabbitctlOnly(flag('go on even if dead letters that are on their way may be dropped')),
+};
+
 export type AllVhostsFlag = Flag & { readonly banner?: string; readonly objects?: string };
 
 /** For a list of one virtual host's `objects`. */

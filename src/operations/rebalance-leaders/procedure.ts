@@ -148,7 +148,7 @@ export interface RebalanceOptions {
  * Returns the current leaders and the expected moves. Changes nothing. Throws Locked if a run holds the cluster lock,
  * and any query error.
  */
-async function previewRebalance(cluster: Cluster, options: RebalanceOptions): Promise<RebalancePreview> {
+export async function previewRebalance(cluster: Cluster, options: RebalanceOptions): Promise<RebalancePreview> {
   const { held } = await readClusterLock(cluster);
   if (held !== undefined) throw lockedBy(held);
   const node = await cluster.answering();

@@ -174,6 +174,44 @@ it.each([
   expect(ran).toMatchObject({ code, stderr: code ? expect.stringContaining('on the upstream "west"') : '' });
 });
 
+it.each([
+  ['set_policy other ^ev {"max-length":5} --priority 2', {}, 69],
+  ['set_policy other ^ev {"max-length":5} --priority 1', {}, 69],
+  ['set_policy rest ^ev {"max-length":5} --priority 1', {}, 69],
+  ['set_policy rest ^other {"alternate-exchange":"unrouted"}', {}, 69],
+  ['set_policy other ^ev {"max-length":5}', {}, 0],
+  ['set_policy other ^ev {"max-length":5} --priority 2 --apply-to queues', {}, 0],
+  ['set_policy other ^ev {"alternate-exchange":"unrouted"} --priority 2', {}, 0],
+  ['set_policy other ^ev {"max-length":5} --priority 2', { 'alternate-exchange': 'unrouted' }, 0],
+  ['clear_policy rest', {}, 0],
+])('%s, for an exchange whose policy has an alternate exchange, with the arguments %j', async (line, args, code) => {
+  const definition = { 'alternate-exchange': 'unrouted' };
+  const ran = await type(line, classic, {
+    'GET policies/%2F': [{ vhost: '/', name: 'rest', pattern: '^ev', 'apply-to': 'all', priority: 1, definition }],
+    'GET operator-policies/%2F': [],
+    'GET exchanges/%2F': [
+      { vhost: '/', name: 'events', policy: 'rest', arguments: args },
+      { vhost: '/', name: 'unrouted' },
+    ],
+    ...{ 'PUT policies/%2F/other': 204, 'PUT policies/%2F/rest': 204, 'DELETE policies/%2F/rest': 204 },
+  });
+  expect([ran.code, ran.stderr.includes('would lose its alternate')]).toEqual([code, code === 69]);
+});
+
+it.each([
+  ['queues transfer_leadership retry b', 69],
+  ['queues transfer_leadership retry a', 0],
+  ['queues transfer_leadership q b', 0],
+  ['rebalance all', 69],
+])('%s, while the queue retry dead-letters', async (line, code) => {
+  const args = { 'x-message-ttl': 1000, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work' };
+  const samples = { messages_details: { samples: [{ sample: 7, timestamp: 1 }] } };
+  const queues = [quorum, { ...quorum, name: 'retry', node: 'a', arguments: args, ...samples }];
+  const node = await broker({ 'GET policies': [], 'GET queues': queues });
+  const ran = await run(['--config', nodeTool(node.url).config, ...line.split(' ')]);
+  expect([ran.code, ran.stderr.includes('--allow-dead-letter-loss')]).toEqual([code, code === 69]);
+});
+
 describe('the node tool lends no rights to a given login', () => {
   const env = { RABBITCTL_USERNAME: 'reader', RABBITCTL_PASSWORD: 'secret' };
   const reader = { 'GET whoami': { name: 'reader', tags: ['monitoring'] } };
