@@ -77,11 +77,19 @@ test.each([
 test.each([
   ['half a character', (line: string) => Buffer.concat([Buffer.from(`${line}\n{"a":"`), Buffer.of(0xc3)])],
   ['the zeros of a power cut', (line: string) => Buffer.from(`${line}\n\0\0\0\0`)],
+  ['both', (line: string) => Buffer.concat([Buffer.from(`${line}\n{"a":"`), Buffer.of(0xc3, 0, 0)])],
   ["PowerShell's UTF-16", (line: string) => utf16(`${line}\r\n`)],
 ])('reads a recording with %s', async (_, save) => {
   const path = file();
   writeFileSync(path, save(JSON.stringify(record())));
   expect(await all(readRecording(path))).toEqual([record()]);
+});
+
+test('refuses a recording in a code page, but not a replacement character in a name', async () => {
+  const path = file(`${JSON.stringify(record(0, { cluster: 'K\ufffdln' }))}\n`);
+  expect(await all(readRecording(path))).toHaveLength(1);
+  writeFileSync(path, `${JSON.stringify(record(0, { cluster: 'Köln' }))}\n`, 'latin1');
+  await expect(all(readRecording(path))).rejects.toThrow(`${path} is not valid UTF-8: it may be in a code page`);
 });
 
 const without = (key: string) => ({ ...record(2), [key]: undefined });
