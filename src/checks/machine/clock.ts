@@ -89,7 +89,8 @@ const readings = new WeakMap<NodeAnswers, ReturnType<typeof clockOffset>>();
 /** Reads a node's clock and, in `rest`, its memory limits. Both checks share one command, because each costs a login or an exec. */
 export function readMachineOnce(member: NodeAnswers, nodes: readonly NodeAnswers[]): ReturnType<typeof clockOffset> {
   const pid = String(rowOf(member.name, nodes)?.os_pid);
-  const argv = ['sh', '-c', `date +%s.%N || exit\n(${limitScript})\nexit 0`, 'rabbitctl', pid, '/proc'];
+  // Messages name a script by its first argument.
+  const argv = ['sh', '-c', `shift\ndate +%s.%N || exit\n(${limitScript})\nexit 0`, 'rabbitctl', 'date', pid, '/proc'];
   return readings.getOrInsertComputed(member, () => clockOffset(member.node.host, argv));
 }
 

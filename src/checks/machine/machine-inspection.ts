@@ -38,6 +38,8 @@ export interface InspectedFacts {
   readonly lacksEpmd?: boolean;
   /** No epmd answers on the machine itself. */
   readonly isEpmdStopped?: boolean;
+  /** epmd accepts a connection, but gives no answer. */
+  readonly isEpmdHanging?: boolean;
   /** Owner and mode, such as `rabbitmq 400`. */
   readonly cookieOwner: string | undefined;
   /** SHA-256, used only for comparison. */
@@ -151,7 +153,8 @@ function parseFacts(node: string, text: string): InspectedFacts {
     ...(user && { layout: { user, cookieFile, environmentFile, logDirectory } }),
     ...(facts.Archive && { archive: facts.Archive }),
     ...(facts.EpmdMissing && { lacksEpmd: true }),
-    ...(facts.EpmdSilent && !facts.EpmdMissing && { isEpmdStopped: true }),
+    ...(facts.EpmdState === 'absent' && !facts.EpmdMissing && { isEpmdStopped: true }),
+    ...(facts.EpmdState === 'hangs' && { isEpmdHanging: true }),
     cookieOwner: facts.CookieOwner || undefined,
     cookieHash: facts.CookieHash || undefined,
     ...(facts.CookieSetting && { cookieSetting: facts.CookieSetting }),

@@ -160,6 +160,14 @@ function needrestart({ facts }: InspectedMachine): readonly DoctorItem[] {
 }
 
 function registration(node: string, { probe, facts }: InspectedMachine): readonly DoctorItem[] {
+  if (facts?.isEpmdHanging)
+    return [
+      failure(
+        'epmd',
+        'hangs: it gave no answer within 3 s',
+        'Peers and node tools cannot connect to this node without epmd. Check whether that process is stopped, and the load of the machine.',
+      ),
+    ];
   if (probe === undefined || (probe.service !== 'active' && probe.processes === 0)) return [];
   if (facts === undefined || probe.bootLoop) return [];
   if (facts.lacksEpmd) return [skipped('epmd', 'not checked: the program epmd is not in PATH')];

@@ -136,7 +136,7 @@ export const isKnownDown = (probe: BrokerProbe): boolean => isDown(probe) && pro
 export function checkBrokerDown({ service, processes, registered }: BrokerProbe): true | string {
   if (service !== 'inactive' && service !== 'failed') return `its service is ${service}`;
   if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still running`;
-  return registered ? 'it is still registered with epmd' : true;
+  return registered ? 'it is still registered with epmd, or epmd hangs' : true;
 }
 
 /** Returns a warning if a stopped service did not shut down by itself. `systemctl stop` succeeds even then. */

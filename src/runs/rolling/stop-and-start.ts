@@ -78,7 +78,7 @@ async function inspectStop({ member, engine, peers, plan }: NodeContext) {
 function judgeStop({ service, processes, registered }: BrokerProbe, peersSeeIt: boolean): true | string {
   if (service !== 'inactive' && service !== 'failed' && service !== 'unknown') return `its service is ${service}`;
   if (processes > 0) return `${processes} of its processes ${processes === 1 ? 'is' : 'are'} still running`;
-  if (registered) return 'it is still registered with epmd';
+  if (registered) return 'it is still registered with epmd, or epmd hangs';
   return peersSeeIt ? 'its peers still count it as running' : true;
 }
 

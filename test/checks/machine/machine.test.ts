@@ -36,6 +36,7 @@ test.each([
   [{ facts: { diskFree: 1e6, diskPercent: 100 } }, 'failed disk: 1 MB free on the data disk, 100 % in use'],
   [{ facts: { diskFree: 900e6, diskPercent: 97 } }, 'warning disk: 900 MB free on the data disk, 97 % in use'],
   [{ facts: { version: undefined } }, 'warning package: the rabbitmq-server package is not installed'],
+  [{ facts: { isEpmdHanging: true } }, 'failed epmd: hangs: it gave no answer within 3 s'],
   [{ facts: { epmd: new Map([['hare', 25_672]]) } }, 'failed epmd: knows hare and not rabbit'],
   [
     { probe: { service: 'failed', result: 'exit-code', processes: 0 } },

@@ -149,3 +149,11 @@ test('reports clock skew over SSH and skips unreachable machines', async () => {
   expect((await checkClocks({ ...asked, apiOnly: false })).notChecked.map(({ node }) => node)).toEqual(three);
   expect((await checkClocks({ ...asked, apiOnly: true })).notChecked).toMatchObject([{ check: 'clock' }]);
 });
+
+test('a timeout of the clock check names the program date', async () => {
+  const { readMachineOnce } = await import('../../../src/checks/machine/clock.ts');
+  const { commandName } = await import('../../../src/ssh/redact.ts');
+  const run = async (argv: readonly string[]) => ({ code: 0, stdout: `1\n${commandName(argv)}` });
+  const member = { name: 'rabbit@mq1', node: { host: { run } } };
+  expect((await readMachineOnce(member as never, [])).rest).toBe('date');
+});

@@ -21,8 +21,9 @@ else
     rpm -q --qf 'Version=%{VERSION}\n' rabbitmq-server 2>/dev/null
 fi
 command -v epmd >/dev/null || echo EpmdMissing=yes
-epmd -names >/dev/null 2>&1 || echo EpmdSilent=yes
-epmd -names 2>/dev/null | sed -n 's/^name \(.*\) at port \([0-9]*\)$/Epmd=\1 \2/p'
+ask_epmd
+echo "EpmdState=$epmd_state"
+printf '%s\n' "$epmd_names" | sed -n 's/^name \(.*\) at port \([0-9]*\)$/Epmd=\1 \2/p'
 # The disk is unknown if the path has a variable that only the broker can expand.
 case $data_dir in [!/]* | *'$'* | *'`'*) exit 0 ;; esac
 while [ ! -d "$data_dir" ]; do data_dir=$(dirname -- "$data_dir"); done

@@ -1,4 +1,5 @@
 # Shell functions that find a node's broker and its files, in the layout of the packages or of an unpacked archive.
+. machines/broker/scripts/epmd.sh
 . machines/broker/scripts/find-broker.sh
 
 # Sets the results of find_broker, and:
@@ -93,7 +94,7 @@ check_owner() {
     systemd) [ -z "$pid" ] && [ "$broker_user" != "$(id -un)" ] && refuse_without_root ;;
     '')
       # epmd knows the name of another user's broker too.
-      [ -z "$unseen" ] || { command -v epmd >/dev/null && ! epmd -names 2>/dev/null | grep -q "^name $head at "; } || refuse_without_root
+      [ -z "$unseen" ] || { command -v epmd >/dev/null && ! epmd_may_know "$head"; } || refuse_without_root
       stat -c %u "$data_dir" "$archive" 2>/dev/null | grep -qx "$(id -u)" || return 0 ;;
   esac
   is_own=1

@@ -27,5 +27,5 @@ if [ -n "$pid" ] && [ -r "/proc/$pid/stat" ]; then
   # Ra keeps this file open and never replaces it, unlike its logs.
   ls -l "/proc/$pid/fd" 2>/dev/null | sed -n 's,.*/coordination/[^/]*/names\.dets$,MetadataFiles=present,p; s,.*/coordination/[^/]*/names\.dets (deleted)$,MetadataFiles=deleted,p'
 fi
-epmd -names 2>/dev/null | grep -q "^name $head at " && echo Registered=yes
+epmd_may_know "$head" && echo Registered=yes
 exit 0
