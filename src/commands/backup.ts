@@ -1,5 +1,6 @@
 import { BaseCommand, type Needs } from '../cli/base-command.ts';
 import { httpTo, ownerSshTo } from '../cli/declaration/access.ts';
+import { belongsTo } from '../cli/flags/input.ts';
 import { backupArguments, overrideFlags, timeoutFlag } from '../cli/flags/operations.ts';
 import { rollingFlags } from '../cli/flags/rolling.ts';
 import { optionFlags } from '../cli/flags/run-flags.ts';
@@ -27,6 +28,7 @@ export default class Backup extends BaseCommand<typeof Backup> {
   static override flags = {
     ...optionFlags(backupOptions),
     ...rollingFlags,
+    progress: belongsTo(['cold'], rollingFlags.progress),
     ...timeoutFlag(backupSpec),
     ...overrideFlags(backupSpec),
   };

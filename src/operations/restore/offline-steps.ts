@@ -92,9 +92,7 @@ async function putData(run: OfflineRun, { member, node, machine, verdicts }: Off
   if (misplaced !== undefined) throw new CheckFailed(`${node.name}: ${messageOf(misplaced)}`, { node: node.name });
   if (hasPart(plan.options, 'configuration') && machine?.record === undefined) await recordMembers(run, member);
   if (await isDataRestored(member, { sha256 })) return;
-  const report = (progress: string) => {
-    if (console.renderer !== 'ndjson') console.print(`${node.name}: ${progress}\n`);
-  };
+  const report = transferReporter(console, node.name);
   await replaceNodeData(
     member,
     { file: join(plan.options.backupDir ?? '', path), sha256, isWhole: node.isWhole === true },
@@ -117,6 +115,13 @@ async function putData(run: OfflineRun, { member, node, machine, verdicts }: Off
     console.print(`warning: ${node.name}: ${message}\n`);
   }
 }
+
+/** `--progress brief` omits the lines about a transfer, except on a terminal, where they show the present step. */
+export const transferReporter =
+  ({ renderer, look, print }: Pick<RunConsole, 'renderer' | 'look' | 'print'>, node: string) =>
+  (progress: string): void => {
+    if (renderer === 'live' || !look.isBrief) print(`${node}: ${progress}\n`);
+  };
 
 /** With Khepri, no file of a stopped node lists the members. The record of a stop names them for start-cluster. */
 const recordMembers = ({ console, run, plan }: OfflineRun, member: Member): Promise<void> =>

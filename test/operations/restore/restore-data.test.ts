@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { toStored } from '../../../src/checks/preflight/verdict.ts';
 import { restoreProgressText } from '../../../src/operations/restore/offline.ts';
+import { transferReporter } from '../../../src/operations/restore/offline-steps.ts';
 import { newMemberVerdicts } from '../../../src/operations/restore/offline-survey.ts';
 import { Journal, unfinishedRun } from '../../../src/runs/records/journal.ts';
 import type { Plan } from '../../../src/runs/records/plan.ts';
@@ -41,4 +42,17 @@ it.each([
   } finally {
     rmSync(state, { recursive: true, force: true });
   }
+});
+
+it.each([
+  ['lines', false, ['a: sent 1 of 2 MB\n']],
+  ['lines', true, []],
+  ['live', true, ['a: sent 1 of 2 MB\n']],
+] as const)('shows a transfer by --progress: %s, brief %s', (renderer, isBrief, wanted) => {
+  const printed: string[] = [];
+  transferReporter(
+    { renderer, look: { isBrief } as never, print: (text) => printed.push(text) },
+    'a',
+  )('sent 1 of 2 MB');
+  expect(printed).toEqual(wanted);
 });
