@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { getOverview } from '../api/overview.ts';
+import { isRecentVersion } from '../api/overview.ts';
 import { listUserPermissions, listUserTopicPermissions } from '../api/permissions.ts';
 import { unlessNotFound } from '../api/refusals.ts';
 import type { Loss } from '../queues/loss.ts';
@@ -34,9 +34,10 @@ export async function permissionLosses(
     const isHarmless = await found.then(({ length }) => length === 0).catch(() => false);
     return isHarmless || !closes((await cluster.version()).rabbitmq) ? [] : found;
   }
-  if (!closes((await getOverview(cluster.api, ['rabbitmq_version'])).rabbitmq_version)) return [];
+  if (!(await isRecentVersion(cluster.api, closes))) return [];
   const list = wanted && 'exchange' in wanted ? listUserTopicPermissions : listUserPermissions;
   const present = wanted === undefined ? [] : ((await unlessNotFound(list(cluster.api, username))) ?? []);
   const unchanged = present.filter((one) => isDeepStrictEqual(one, { ...one, ...wanted }));
-  return find(unchanged.map((one) => one.vhost));
+  const kept = unchanged.map((one) => one.vhost);
+  return vhost !== undefined && kept.includes(vhost) ? [] : find(kept);
 }

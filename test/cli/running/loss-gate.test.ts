@@ -138,9 +138,13 @@ it.each([
   ['4.4.2', '^new', 69],
   ['4.4.2', '^old', 0],
   ['4.2.5', '^new', 0],
+  ['3.13.7', '^new', 0],
+  ['1.0 of a product', '^new', 69],
 ])('set_permissions on %s to %s, beside the backlog of an auto-delete queue', async (version, pattern, code) => {
   const ran = await type(`set_permissions ann ${pattern} .* .*`, classic, {
-    'GET overview': { node: 'a', rabbitmq_version: version },
+    'GET version': version === '3.13.7' ? 404 : (response) => response.end(JSON.stringify(version)),
+    // The overview would wait for a frozen peer.
+    'GET overview': version.includes('product') ? { node: 'a', rabbitmq_version: '4.4.2' } : 500,
     'GET queues': [{ ...classic, auto_delete: true }],
     'GET consumers': [{ queue: classic, channel_details: { user: 'ann' } }],
     'GET users/ann/permissions': [{ vhost: '/', configure: '^old', write: '.*', read: '.*' }],
