@@ -1,8 +1,9 @@
 import { expect } from 'vitest';
 import { compareVersions, isInRange } from '../../src/versions/capabilities.ts';
 import type { Outcome } from './bench.ts';
-import { comparable, withoutEscapes } from './compare.ts';
+import { comparable, formatterOf, withoutEscapes } from './compare.ts';
 import { type Difference, differences } from './differences.ts';
+import { withSameEmptyCells } from './empty-cells.ts';
 import { differsByJoinedLists } from './joined-lists.ts';
 import { commandOf, type RecordedRow, recordedVersions } from './recorded.ts';
 import type { Row } from './row.ts';
@@ -58,8 +59,8 @@ function underOwnName(row: Row, { tool, ours }: Outcome): readonly [string, stri
   }
   const sizes = row.argv.filter((word) => /^message_bytes(_ready|_unacknowledged|_persistent)?$/.test(word));
   if (sizes.length === 0) return [tool.printed, ours.printed];
-  const mask = { ...row.mask, columns: [...(row.mask?.columns ?? []), ...sizes], emptyToo: true } as const;
-  return [comparable(tool.answer, { ...row, mask }), comparable(ours.answer, { ...row, mask })];
+  const stdout = withSameEmptyCells(ours.answer.stdout, tool.answer.stdout, sizes, formatterOf(row.argv));
+  return [comparable(tool.answer, row), comparable({ ...ours.answer, stdout }, row)];
 }
 
 function withoutFormulaGuards(side: Outcome['ours']): Outcome['ours'] {
