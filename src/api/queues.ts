@@ -124,16 +124,17 @@ export async function* queueItemsWithDown(
 
 /**
  * With Mnesia, a queue that no node has started since the cluster's boot is only in the list with totals. One queue that
- * hangs blocks that list, so this throws TimedOut after 5 s.
+ * hangs blocks that list, so this throws TimedOut after `deadline` ms.
  */
 export async function listDownQueues(
   api: ManagementApi,
   vhost: string,
   columns: readonly string[],
+  deadline = 5000,
 ): Promise<readonly Queue[]> {
   const wanted = columnList([...new Set(['vhost', 'name', 'state', ...columns])]);
   const query = { columns: wanted, disable_stats: true, enable_queue_totals: true };
-  const queues = expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline: 5000 }));
+  const queues = expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline }));
   return queues.filter(({ state }) => state === 'down');
 }
 

@@ -7,6 +7,7 @@ import type { Result } from '../format/result.ts';
 import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../lists/columns/clients.ts';
 import { requireRates } from '../lists/columns/rates.ts';
 import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
+import { checkingReports } from '../lists/unreported-clients.ts';
 
 export default class ListChannels extends ListCommand<typeof ListChannels> {
   static override readonly section = 'observability_and_health_checks';
@@ -38,7 +39,8 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
     return rowsOverHttp(this.context, channelColumns, this.args.columns, (fields) => {
       const all = channelItems(this.cluster.api, [...new Set([...fields, 'vhost'])]);
       const wanted = mapBatches(all, (batch) => batch.filter(inVhost(this.flags.vhost)));
-      return ownItems(this.context, 'channels', prefetchFirstBatch(wanted));
+      const own = ownItems(this.context, 'channels', prefetchFirstBatch(wanted));
+      return checkingReports(this.context, 'channels', this.flags.vhost, own);
     });
   }
 }

@@ -1,14 +1,15 @@
-import { type Connection, connectionItems } from '../api/connections.ts';
+import { type Connection, connectionItems, inVhost } from '../api/connections.ts';
 import { mapBatches, prefetchFirstBatch } from '../async/items.ts';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
 import { columnsOf, flag, narrowingVhost, rabbitctlOnly } from '../cli/flags/input.ts';
 import { ownItems, ownList } from '../cluster/visibility.ts';
 import { NotOverHttp, UsageError } from '../errors.ts';
 import type { Result } from '../format/result.ts';
-import { clientRows, namingUnlisted } from '../lists/client-rows.ts';
+import { clientRows } from '../lists/client-rows.ts';
 import { connectionColumns, defaultConnectionColumns, ownConnectionColumns } from '../lists/columns/clients.ts';
 import { requireRates } from '../lists/columns/rates.ts';
 import { pickColumns, rowsOverHttp } from '../lists/rows-over-http.ts';
+import { checkingReports, withTrackedConnections } from '../lists/unreported-clients.ts';
 
 export default class ListConnections extends ListCommand<typeof ListConnections> {
   static override readonly section = 'observability_and_health_checks';
@@ -51,23 +52,18 @@ export default class ListConnections extends ListCommand<typeof ListConnections>
     }
     await requireRates(cluster.api, this.args.columns);
     return rowsOverHttp(this.context, connectionColumns, this.args.columns, (fields) => {
-      const all = namingUnlisted(
-        cluster.api,
-        connectionItems(cluster.api, [...new Set([...fields, 'name', 'type', 'protocol', 'vhost'])]),
-        note,
-        flags.vhost,
-      );
-      return ownItems(
-        this.context,
-        'connections',
-        prefetchFirstBatch(mapBatches(all, (batch) => batch.filter(isAmqp))),
-      );
+      const columns = [...new Set([...fields, 'name', 'node', 'type', 'protocol', 'vhost'])];
+      const all = withTrackedConnections(this.context, connectionItems(cluster.api, columns));
+      const wanted = mapBatches(all, (batch) => batch.filter(inVhost(flags.vhost)).filter(isAmqp));
+      const own = ownItems(this.context, 'connections', prefetchFirstBatch(wanted));
+      return checkingReports(this.context, 'connections', flags.vhost, own);
     });
   }
 }
 
 /** HTTP lists connections of all protocols, including those internal to the nodes. */
-function isAmqp({ type, protocol }: Connection): boolean {
+function isAmqp({ type, protocol, isOnlyTracked }: Connection): boolean {
+  if (protocol === undefined && isOnlyTracked) return true;
   if (protocol === undefined) throw new NotOverHttp('HTTP does not report the protocol of the connections');
   return type === 'network' && /^(Web )?AMQP /.test(protocol);
 }

@@ -13,6 +13,7 @@ import { NotOverHttp } from '../errors.ts';
 import type { Result } from '../format/result.ts';
 import { consumerColumns, defaultConsumerColumns, ownConsumerColumns } from '../lists/columns/clients.ts';
 import { pickColumns, rejectGroupingFormatter, rowsOverHttp } from '../lists/rows-over-http.ts';
+import { checkingReports } from '../lists/unreported-clients.ts';
 import { currentConsumers } from '../lists/unseen-consumers.ts';
 import { groupConsumers, withShardsGrouped } from '../queues/shards.ts';
 
@@ -48,11 +49,12 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
     const names = Object.keys(allColumns).filter((name) => args.columns.includes(name));
     return rowsOverHttp(this.context, allColumns, names, async (fields) => {
       const { api } = cluster;
-      const listed = await ownItems(
+      const own = ownItems(
         this.context,
         'consumers',
         prefetchOrEmpty(api, queueConsumerItems(api, flags.vhost, [...fields, 'queue.name'])),
       );
+      const listed = await checkingReports(this.context, 'consumers', flags.vhost, own);
       const whole = invokedTool() === undefined ? listed : await prefetchFirstBatch(this.#unlessNewOnes(listed));
       const consumers = names.includes('connection_name') ? await withClientProperties(api, whole) : whole;
       return flags['group-shards'] ? withShardsGrouped(api, flags.vhost, consumers, groupConsumers) : consumers;

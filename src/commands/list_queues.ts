@@ -8,7 +8,7 @@ import type { ListOptions } from '../cli/flags/list.ts';
 import { allVhosts } from '../cli/flags/scripts.ts';
 import { groupShards } from '../cli/flags/topology.ts';
 import { invokedTool } from '../cli/process/program.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { Cluster, Node } from '../cluster/cluster.ts';
 import type { Result } from '../format/result.ts';
 import {
   hasExactArguments,
@@ -67,8 +67,15 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
       : this.nodeTool();
   }
 
+  async checkToolAnswer(node: Node): Promise<void> {
+    const { local, online, offline, vhost, 'all-vhosts': isAll } = this.flags;
+    if (local || (online && !offline)) return;
+    const { reportQueuesThatToolOmits } = await import('../lists/queues-that-tool-omits.ts');
+    await reportQueuesThatToolOmits(this.context, node, isAll ? undefined : vhost);
+  }
+
   async run(): Promise<Result> {
-    const { cluster, settings, args, flags, outputFormat, note } = this.context;
+    const { cluster, settings, args, flags, outputFormat, note, reportGap } = this.context;
     const names = [...new Set(args.columns)];
     const columns = pickColumns(queueColumns, names);
     // HTTP drops the AMQP types of arguments, which every format except table and CSV prints.
@@ -82,8 +89,9 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     const isDecisive = asTool || filter.some(({ column }) => column === 'consumers');
     const confirms = isDecisive && names.includes('consumers');
     const fields = httpFields(confirms ? [...names, 'state'] : names, flags.online || flags.offline || flags.local);
+    const listing = { vhost: flags.vhost, fields, asTool, timeout: 1000 * (settings.timeout.value ?? 60), reportGap };
     const [listed, matchesLeader, release] = await Promise.all([
-      requireStatistics(cluster.api, fields, queuesWithTotals(cluster.api, flags.vhost, fields, asTool)),
+      requireStatistics(cluster.api, fields, queuesWithTotals(cluster.api, listing)),
       leaderFilter(cluster, flags),
       columns.some((column) => column.versioned === true) ? this.version() : undefined,
     ]);

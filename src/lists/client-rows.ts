@@ -1,23 +1,9 @@
-import { type Connection, inVhost, listClientConnections } from '../api/connections.ts';
 import type { ManagementApi } from '../api/management-api.ts';
 import { getFullOverview } from '../api/overview.ts';
 import { rateOf } from '../api/shapes.ts';
-import type { Items } from '../async/items.ts';
-import { asUnknown } from '../errors.ts';
 import type { Term } from '../format/erlang/term.ts';
-import { counted } from '../format/prose.ts';
 import type { Row, Rows } from '../format/result.ts';
-import { visible } from '../format/visible.ts';
-import {
-  byteRate,
-  type Client,
-  channelCount,
-  clientRate,
-  groupClients,
-  listClients,
-  newConnections,
-  topClientsText,
-} from '../status/clients.ts';
+import { byteRate, type Client, channelCount, clientRate, listClients, newConnections } from '../status/clients.ts';
 import { commandToType } from '../text/advice.ts';
 import { amountTerm } from './columns/rates.ts';
 
@@ -53,30 +39,4 @@ export async function clientRows(
   };
   const rows = clients.map((client) => Object.values(columns).map((cell) => cell(client)));
   return { kind: 'rows', columns: Object.keys(columns), rows, streamed: true };
-}
-
-/** Passes on the connections that the statistics have for `vhost`, and then counts the others. They need `name` and `vhost`. */
-export async function* namingUnlisted(
-  api: ManagementApi,
-  sampled: Items<Connection>,
-  note: Note,
-  vhost?: string,
-): Items<Connection> {
-  const listed = new Set<string | undefined>();
-  for await (const batch of sampled) {
-    for (const { name } of batch) listed.add(name);
-    yield batch.filter(inVhost(vhost));
-  }
-  const all = await listClientConnections(api).catch(asUnknown);
-  const missing = (all ?? [])
-    .filter(inVhost(vhost))
-    .filter(({ name }) => !listed.has(name))
-    .map((one) => ({ ...one }));
-  if (all === undefined) note('Warning: the server did not say whether its statistics have all connections.');
-  if (missing.length === 0) return;
-  note(
-    visible(
-      `Warning: this list lacks ${counted(missing.length, 'connection')} without statistics: ${topClientsText(groupClients(missing))}. They are new, or their node does not report. To count all: ${commandToType('list_connections', [], { vhost, 'group-clients': true })}`,
-    ),
-  );
 }

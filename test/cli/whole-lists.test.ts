@@ -9,7 +9,7 @@ const throughLink = () => process.argv.splice(1, 1, '/usr/local/bin/rabbitmqctl'
 afterEach(() => process.argv.splice(1, 1, program));
 
 const queue = (name: string, more = {}) => ({ vhost: '/', name, type: 'classic', state: 'running', ...more });
-const common = { 'GET vhosts': [{ name: '/' }], 'GET nodes': [{ name: 'rabbit@mq1', running: true }] };
+const common = { 'GET vhosts': [{ name: '/' }], 'GET nodes': [{ name: 'rabbit@mq1', running: true, mem_used: 1 }] };
 
 async function ask(answers: Readonly<Record<string, Answer>>, line: string, stdout = '') {
   const tool = nodeTool((await broker({ ...common, ...answers })).url, { stdout });
@@ -32,6 +32,16 @@ describe('a queue that is down', () => {
   it('is omitted through a link, as by the node tool', async () => {
     throughLink();
     expect(await ask(omitted(), 'list_queues -s')).toMatchObject({ code: 0, stdout: 'up\t3\n' });
+  });
+
+  it('is named if the node tool omits it, except through a link or with --online', async () => {
+    const onNode = `omitted ${btoa('/\0lost')} rabbit@mq2\n`;
+    const stderr = expect.stringContaining('this list lacks 1 queue that is down: lost on rabbit@mq2');
+    expect(await ask({}, 'list_queues pid', onNode)).toMatchObject({ code: 69, stdout: onNode, stderr });
+    expect(await ask({}, 'list_queues pid', 'a row\n')).toMatchObject({ code: 0 });
+    expect(await ask({}, 'list_queues pid --online', onNode)).toMatchObject({ code: 0 });
+    throughLink();
+    expect(await ask({}, 'list_queues pid', onNode)).toMatchObject({ code: 0, calls: [expect.anything()] });
   });
 
   it('is not confused with one that has just been deleted', async () => {

@@ -26,6 +26,8 @@ export function fakeApi(answers: Answers, seen: Seen[] = []): ManagementApi {
     const request = `${method} ${path}`;
     // Queue lists ask for this setting, which is off by default.
     if (query?.columns === 'enable_queue_totals' && !Object.hasOwn(answers, request)) return {};
+    // The lists of clients ask whether each node reports statistics.
+    if (query?.columns === 'name,running,mem_used' && !Object.hasOwn(answers, request)) return [];
     seen.push({ request, ...(body === undefined ? {} : { body }), ...(query === undefined ? {} : { query }) });
     if (!Object.hasOwn(answers, request)) throw new NotFound('Not Found');
     const found = answers[request];

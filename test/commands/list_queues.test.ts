@@ -113,6 +113,7 @@ describe('list_queues', () => {
     const columns = ['name', 'messages'];
     const running = instanceOf(listQueues, {
       cluster,
+      settings: { timeout: {} },
       args: { columns },
       flags: { vhost: '/' },
       outputFormat: 'text',

@@ -1,5 +1,5 @@
 import type { Config } from '@oclif/core';
-import type { Cluster, NodeVersion } from '../../cluster/cluster.ts';
+import type { Cluster, Node, NodeVersion } from '../../cluster/cluster.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PassThroughResult, Result } from '../../format/result.ts';
 import type { Loss } from '../../queues/loss.ts';
@@ -146,6 +146,8 @@ export interface CommandInstance {
   validate(): void;
   banner?(): Banner | Promise<Banner>;
   fallback(): Result;
+  /** Reports what the successful answer of this node's tool lacks. It is not called under a node tool's name. */
+  checkToolAnswer?(node: Node): Promise<void>;
   sideEffects?(httpError?: unknown): Promise<readonly Loss[]>;
   namedLosses?(httpError?: unknown): Promise<readonly Loss[]>;
   version(): Promise<NodeVersion>;

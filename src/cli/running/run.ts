@@ -79,9 +79,13 @@ export class Run {
   }
 
   async #attempt(): Promise<number> {
+    const earlier = this.#shared.toolAnswer;
     const code = await (this.#invocation.command.mayEndLogin ? this.#watchingLogin() : this.#onTarget());
-    if (code === 0 && !this.#hasRows && listsOneVhost(this.#invocation) && invokedTool() === undefined)
-      await (await import('./missing-vhost.ts')).reportMissingVhost(this.#invocation, this.#shared.toolAnswer);
+    if (code !== 0 || invokedTool() !== undefined) return code;
+    const tool = this.#shared.toolAnswer === earlier ? undefined : this.#shared.toolAnswer;
+    if (!this.#hasRows && listsOneVhost(this.#invocation))
+      await (await import('./missing-vhost.ts')).reportMissingVhost(this.#invocation, tool);
+    if (tool !== undefined) await this.#instance(undefined).checkToolAnswer?.(tool.node);
     return code;
   }
 

@@ -29,6 +29,8 @@ function metricColumn(name: string): HttpColumn<Fields> {
   return { ...field(name), fields: [name, 'protocol'], isExact };
 }
 
+const clientProperties = amqpTable('client_properties');
+
 const connectionName: HttpColumn<Fields> = {
   fields: ['client_properties.connection_name'],
   term: ({ client_properties: properties }) => scalarTerm(asRecord(properties).connection_name),
@@ -72,8 +74,8 @@ export const connectionColumns: HttpColumns<Fields> = {
   channels: metricColumn('channels'),
   protocol: {
     fields: ['protocol'],
-    isExact: ({ protocol }) => protocols.has(protocol),
-    term: ({ protocol }) => new Tuple(...(protocols.get(protocol) ?? [])),
+    isExact: ({ protocol }) => protocol === undefined || protocols.has(protocol),
+    term: ({ protocol }) => (protocol === undefined ? new Atom('') : new Tuple(...(protocols.get(protocol) ?? []))),
   },
   auth_mechanism: field('auth_mechanism'),
   user: field('user'),
@@ -81,7 +83,11 @@ export const connectionColumns: HttpColumns<Fields> = {
   timeout: field('timeout'),
   frame_max: field('frame_max'),
   channel_max: field('channel_max'),
-  client_properties: amqpTable('client_properties'),
+  client_properties: {
+    ...clientProperties,
+    term: (connection) =>
+      connection.client_properties === undefined ? new Atom('') : clientProperties.term(connection),
+  },
   recv_oct: metricColumn('recv_oct'),
   recv_cnt: metricColumn('recv_cnt'),
   send_oct: metricColumn('send_oct'),

@@ -6,7 +6,7 @@ import { type Items, prefetchFirstBatch } from '../../async/items.ts';
 import { invokedTool } from '../../cli/process/program.ts';
 import { NotOverHttp } from '../../errors.ts';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.ts';
-import { withDownQueues } from '../../queues/down-queues.ts';
+import { type Listing, withDownQueues } from '../../queues/down-queues.ts';
 import { type Feature, hasFeature } from '../../versions/capabilities.ts';
 import { isExactOverHttp, scalarTerm } from './http-column.ts';
 import { messageRateColumn } from './rates.ts';
@@ -145,13 +145,8 @@ const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'];
  * Streams a virtual host's queues with the given fields. Sends a second request only if the cheap totals are missing
  * for a queue (streams, in every version so far). As in rabbitmqctl, an unknown virtual host gives an empty list.
  */
-export function queuesWithTotals(
-  api: ManagementApi,
-  vhost: string,
-  fields: readonly string[],
-  asTool: boolean,
-): Promise<Items<Queue>> {
-  return prefetchOrEmpty(api, withDownQueues(api, { vhost, fields, asTool }, streamWithTotals(api, vhost, fields)));
+export function queuesWithTotals(api: ManagementApi, listing: Listing): Promise<Items<Queue>> {
+  return prefetchOrEmpty(api, withDownQueues(api, listing, streamWithTotals(api, listing.vhost, listing.fields)));
 }
 
 async function* streamWithTotals(api: ManagementApi, vhost: string, fields: readonly string[]): Items<Queue> {

@@ -41,7 +41,7 @@ describe('fallback to the node tool', () => {
     ),
   ])('%s: passes the arguments on without rabbitctl-only options', async (line, words) => {
     await ask(line.split(' '));
-    expect(tool.calls()).toEqual([{ tool: 'rabbitmqctl', words: ['--node', 'rabbit@mq1', ...words], stdin: '' }]);
+    expect(tool.calls()[0]).toEqual({ tool: 'rabbitmqctl', words: ['--node', 'rabbit@mq1', ...words], stdin: '' });
   });
 
   it('accepts a tool-specific formatter only for commands of that tool', async () => {
