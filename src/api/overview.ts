@@ -1,5 +1,3 @@
-import { NotFound, NotPermitted } from '../errors.ts';
-import { ApiUnavailable } from './errors.ts';
 import { type ManagementApi, path } from './management-api.ts';
 import { asRecord, columnList, expectObject } from './shapes.ts';
 
@@ -74,24 +72,6 @@ export const listenerPlace = (listener: Listener): string =>
 export async function getOverview(api: ManagementApi, columns?: readonly string[]): Promise<Overview> {
   const query = { disable_stats: true, columns: columnList(columns) };
   return expectObject(api, await api.request('GET', path`overview`, { query }));
-}
-
-/**
- * Whether the answering node's version passes `test`, which must fail before 4.0.5: such a node has no `/api/version`.
- * Unlike the overview, that path does not wait for a silent peer. Throws like `getOverview`.
- */
-export async function isRecentVersion(api: ManagementApi, test: (version?: string) => boolean): Promise<boolean> {
-  const answer = await api.request('GET', path`version`).catch((error: unknown) => {
-    if (error instanceof NotFound) return false;
-    // A proxy may allow only some paths.
-    const isBlocked = error instanceof ApiUnavailable && error.why === 'not-management';
-    if (isBlocked || error instanceof NotPermitted) return undefined;
-    throw error;
-  });
-  if (answer === false) return false;
-  // A product that is built on RabbitMQ may report its own version there.
-  if (typeof answer === 'string' && /^[4-9]\.\d+\.\d+/.test(answer)) return test(answer);
-  return test((await getOverview(api, ['rabbitmq_version'])).rabbitmq_version);
 }
 
 /** The columns that identify the answering node and its versions. */

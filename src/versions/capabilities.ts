@@ -100,6 +100,8 @@ export const features = {
   listeners_only_after_boot: { since: '3.12.0' },
   // rabbit_mgmt_wm_quorum_queue_status.
   quorum_status_over_http: { since: '3.13.7' },
+  // rabbit_mgmt_wm_version
+  version_over_http: { since: '4.0.5' },
   // rabbit_mgmt_wm_connections: later, even a list without statistics has a new connection only after some seconds.
   connections_listed_at_once: { until: '4.3.0' },
   // rabbit_connection_tracking calls lookup/2 on other nodes without exporting it.

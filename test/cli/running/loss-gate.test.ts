@@ -139,7 +139,7 @@ it.each([
   ['4.4.2', '^old', 0],
   ['4.2.5', '^new', 0],
   ['3.13.7', '^new', 0],
-  ['1.0 of a product', '^new', 69],
+  ['1.0.0 of a product', '^new', 69],
 ])('set_permissions on %s to %s, beside the backlog of an auto-delete queue', async (version, pattern, code) => {
   const ran = await type(`set_permissions ann ${pattern} .* .*`, classic, {
     'GET version': version === '3.13.7' ? 404 : (response) => response.end(JSON.stringify(version)),

@@ -2,7 +2,9 @@
 
 # Sets epmd_names, and epmd_state: answers, hangs or absent.
 ask_epmd() {
-  epmd_names=$($(command -v timeout >/dev/null && echo timeout 3) epmd -names 2>/dev/null)
+  epmd_limit=
+  ! command -v timeout >/dev/null || epmd_limit='timeout 3'
+  epmd_names=$($epmd_limit epmd -names 2>/dev/null)
   # BusyBox reports the signal.
   case $? in 0) epmd_state=answers ;; 124 | 143) epmd_state=hangs ;; *) epmd_state=absent ;; esac
 }
