@@ -138,9 +138,13 @@ it.each([
   ['4.4.2', '^new', 69],
   ['4.4.2', '^old', 0],
   ['4.2.5', '^new', 0],
+  ['3.13.7', '^new', 0],
+  ['1.0.0 of a product', '^new', 69],
 ])('set_permissions on %s to %s, beside the backlog of an auto-delete queue', async (version, pattern, code) => {
   const ran = await type(`set_permissions ann ${pattern} .* .*`, classic, {
-    'GET overview': { node: 'a', rabbitmq_version: version },
+    'GET version': version === '3.13.7' ? 404 : (response) => response.end(JSON.stringify(version)),
+    // The overview would wait for a frozen peer.
+    'GET overview': version.includes('product') ? { node: 'a', rabbitmq_version: '4.4.2' } : 500,
     'GET queues': [{ ...classic, auto_delete: true }],
     'GET consumers': [{ queue: classic, channel_details: { user: 'ann' } }],
     'GET users/ann/permissions': [{ vhost: '/', configure: '^old', write: '.*', read: '.*' }],
@@ -172,6 +176,44 @@ it.each([
     ...{ 'PUT policies/%2F/other': 204, 'PUT policies/%2F/federate': 204 },
   });
   expect(ran).toMatchObject({ code, stderr: code ? expect.stringContaining('on the upstream "west"') : '' });
+});
+
+it.each([
+  ['set_policy other ^ev {"max-length":5} --priority 2', {}, 69],
+  ['set_policy other ^ev {"max-length":5} --priority 1', {}, 69],
+  ['set_policy rest ^ev {"max-length":5} --priority 1', {}, 69],
+  ['set_policy rest ^other {"alternate-exchange":"unrouted"}', {}, 69],
+  ['set_policy other ^ev {"max-length":5}', {}, 0],
+  ['set_policy other ^ev {"max-length":5} --priority 2 --apply-to queues', {}, 0],
+  ['set_policy other ^ev {"alternate-exchange":"unrouted"} --priority 2', {}, 0],
+  ['set_policy other ^ev {"max-length":5} --priority 2', { 'alternate-exchange': 'unrouted' }, 0],
+  ['clear_policy rest', {}, 0],
+])('%s, for an exchange whose policy has an alternate exchange, with the arguments %j', async (line, args, code) => {
+  const definition = { 'alternate-exchange': 'unrouted' };
+  const ran = await type(line, classic, {
+    'GET policies/%2F': [{ vhost: '/', name: 'rest', pattern: '^ev', 'apply-to': 'all', priority: 1, definition }],
+    'GET operator-policies/%2F': [],
+    'GET exchanges/%2F': [
+      { vhost: '/', name: 'events', policy: 'rest', arguments: args },
+      { vhost: '/', name: 'unrouted' },
+    ],
+    ...{ 'PUT policies/%2F/other': 204, 'PUT policies/%2F/rest': 204, 'DELETE policies/%2F/rest': 204 },
+  });
+  expect([ran.code, ran.stderr.includes('would lose its alternate')]).toEqual([code, code === 69]);
+});
+
+it.each([
+  ['queues transfer_leadership retry b', 69],
+  ['queues transfer_leadership retry a', 0],
+  ['queues transfer_leadership q b', 0],
+  ['rebalance all', 69],
+])('%s, while the queue retry dead-letters', async (line, code) => {
+  const args = { 'x-message-ttl': 1000, 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'work' };
+  const samples = { messages_details: { samples: [{ sample: 7, timestamp: 1 }] } };
+  const queues = [quorum, { ...quorum, name: 'retry', node: 'a', arguments: args, ...samples }];
+  const node = await broker({ 'GET policies': [], 'GET queues': queues });
+  const ran = await run(['--config', nodeTool(node.url).config, ...line.split(' ')]);
+  expect([ran.code, ran.stderr.includes('--allow-dead-letter-loss')]).toEqual([code, code === 69]);
 });
 
 describe('the node tool lends no rights to a given login', () => {
