@@ -16,7 +16,7 @@ export const changeQueueSpec: OperationSpec<MigrationRunPlan, ChangeFlags> = {
   states: [...inPlaceStates, 'watch-clients', 'release'],
   overrides: {
     'message-loss':
-      'continue even if a new limit or TTL drops messages, or messages expire, lose properties, or end with an auto-delete queue',
+      'continue even if a new limit or TTL drops messages, or messages expire, lose properties, or end with an auto-delete queue; the run then does not pause for missing messages in any queue',
     ...allowing('small-disk', 'refused-clients', 'silent-clients', 'moved-keys', 'shortfall', 'lost-changes'),
     ...allowing('oversized-messages'),
     'low-capacity': 'continue even if the messages may not fit into memory',

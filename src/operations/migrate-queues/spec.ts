@@ -13,7 +13,7 @@ export const migrateQueuesSpec: OperationSpec<MigrationRunPlan, MigrationFlags> 
   states: [...migrationStates, 'verify', 'watch-clients', 'release'],
   overrides: {
     'message-loss':
-      'continue even if messages expire, exceed a length limit, lose properties, or end with an auto-delete queue',
+      'continue even if messages expire, exceed a length limit, lose properties, or end with an auto-delete queue; the run then does not pause for missing messages in any queue',
     ...allowing(
       'small-disk',
       'boot-definitions',

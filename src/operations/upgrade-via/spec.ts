@@ -34,7 +34,7 @@ export const upgradeViaSpec: OperationSpec<Plan, UpgradeFlags> = {
     'oversized-messages':
       'continue even if RabbitMQ 4 will refuse messages above 16 MiB, or a queue of --migrate-queues could hold one above max_message_size',
     'message-loss':
-      'continue even if the stop of a node deletes waiting messages, or if messages expire or exceed a limit in a migration',
+      'continue even if the stop of a node deletes waiting messages, or if messages expire or exceed a limit in a migration, which then does not pause for missing messages',
   },
   lock: parentLock,
   nodes: openAllMembers,
