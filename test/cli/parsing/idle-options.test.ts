@@ -98,6 +98,7 @@ describe('-p for clients', () => {
       'GET vhosts': [{ name: 'shop' }, { name: 'billing' }],
       'GET vhosts/shop': { name: 'shop' },
       'GET queues': [],
+      'GET nodes': [],
       'GET connections': clients,
       'GET channels': clients,
       'GET connections/username/app': clients,
