@@ -12,7 +12,9 @@ export default class QueuesTransferLeadership extends NodeToolCommand<typeof Que
   static override examples = ['rabbitctl queues transfer_leadership orders rabbit@mq3'];
 
   override async sideEffects() {
-    const { args, flags, cluster } = this.context;
+    const { args, flags, cluster, settings } = this.context;
+    // `run` refuses this option.
+    if (settings.apiOnly.value) return [];
     const { deadLetterLosses } = await import('../../losses/dead-letter-losses.ts');
     return deadLetterLosses(
       this.context,
