@@ -26,6 +26,9 @@ withLab('3.13', 'a run of an earlier build', (lab) => {
     );
     const state = states[moment] as StoredMigration;
     await restoreMigration(scene, state);
+    // By the time of a take-over, the statistics know these messages. A look at a queue that seems empty would reorder it.
+    for (const [queue, messages] of Object.entries(state.messages))
+      await expect.poll(() => scene.in('GET', `queues/V/${queue}`), { timeout: 60_000 }).toMatchObject({ messages });
     if (!state.definitions.permissions?.some(({ user }) => user === scene.app))
       await scene.in('DELETE', `permissions/V/${scene.app}`);
 
