@@ -155,7 +155,7 @@ withOwnLab({ suite: '4.2', hosts: 3, prefix: 'lby' }, 'bystanders keep their mes
     .filter((line) => !isCaption(line) && !/ health(?! --probe)|-- rabbitmq-diagnostics observer/.test(line));
 
   test.each(lines)('%s', { timeout: 600_000 }, async (line) => {
-    if (/ (clear|delete)_|purge_queue/.test(line)) await declareNamed();
+    if (/ (clear|delete)_(?!vhost)|purge_queue/.test(line)) await declareNamed();
     const start = `cd '${operator.home}'; SECRET=s3cret; jq() { cat "$3"; }; zcat() { cat backup.json; }; exec </dev/null;`;
     const type = (options: string) =>
       operator.shell(`${start} ${forLab(line).replace(/\brabbitctl\b/, `"$@"${options}`)}`, 500);
