@@ -21,6 +21,9 @@ export function isOwnObject(kind: ObjectKind, record: Fields): boolean {
       return isNamedByServer(name);
     case 'bindings':
       return entrance.test(String(source)) || isNamedByServer(destination);
+    case 'parameters':
+      // The broker keeps this parameter after its last limit is cleared, as at the end of a downtime.
+      return record.component === 'vhost-limits' && Object.keys(value ?? {}).length === 0;
     case 'global_parameters':
       if (name === 'cluster_tags') return Object.keys(value ?? {}).length === 0;
       return (

@@ -119,6 +119,9 @@ export async function convertInPlace(run: MigrationRun): Promise<ClosingWords> {
   const hints = [
     `The downtime was ${duration(windowSeconds)}; the plan predicted ${duration(predictedSeconds)}.`,
     ...(missing > 0 ? [missingText(missing)] : []),
+    ...(arrived
+      ? ['The management statistics lag, so lists can show a new quorum queue as empty for some seconds.']
+      : []),
     ...mirroring,
   ];
   const queues = `${counted(replacedQueues(run.record).length, 'queue')} of ${vhost} with ${messagesText(arrived)}`;
