@@ -1,6 +1,6 @@
-import { path } from '../api/management-api.ts';
+import { type ManagementApi, path } from '../api/management-api.ts';
 import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.ts';
-import { type Queue, withCurrentPlacement } from '../api/queues.ts';
+import { getQueueCounts, type Queue, withCurrentPlacement } from '../api/queues.ts';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.ts';
 import type { Binding } from '../api/topology.ts';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.ts';
@@ -10,7 +10,7 @@ import { checkQueue } from '../checks/queue-health/queues.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { requireVisibility } from '../cluster/visibility.ts';
 import type { Settings } from '../config/settings.ts';
-import { CheckFailed, NotFound, type ReportGap } from '../errors.ts';
+import { asUnknown, CheckFailed, NotFound, type ReportGap } from '../errors.ts';
 import { configuredOptions } from '../health/run-health.ts';
 import { skippedChecks } from '../health/take-health.ts';
 import { typeOfQueue } from '../queues/quorum/convert.ts';
@@ -74,7 +74,7 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
     members && gaps.read('health', () => askHealth(cluster, options, overview, members, scanned)),
   ]);
   const count = (key: string) => (isOutOfService(queue) ? null : numberOf(queue[key]));
-  const withheld = countColumns.some((key) => count(key) === null) ? undefined : statesOf(queue);
+  const withheld = countColumns.some((key) => count(key) === null) ? undefined : statesOf(queue, sampled.statistics);
   return {
     vhost,
     name,
@@ -114,7 +114,7 @@ async function readFigures(
   record: Queue,
   overview: Overview | undefined,
   gaps: Gaps,
-): Promise<ScannedQueue> {
+): Promise<ScannedQueue & { readonly statistics?: Queue }> {
   const { api } = cluster;
   const place = path`queues/${record.vhost ?? ''}/${record.name ?? ''}`;
   const areOff = overview?.disable_stats === true;
@@ -124,7 +124,23 @@ async function readFigures(
   // Statistics outlive the node that reported them, and the record knows which nodes run.
   const online = merged.online?.filter((node) => record.online?.includes(node) ?? true);
   const queue: Queue = { ...merged, ...(online && { online }), ...(isOutOfService(record) && { state: record.state }) };
-  if (sampled?.messages !== undefined && !isOutOfService(queue)) return { queue, hasStatistics: true };
+  const countAt = async (at: ManagementApi): Promise<Queue> => {
+    const query = { disable_stats: true, enable_queue_totals: true };
+    const counted = expectObject<Queue>(at, await at.request('GET', place, { query }));
+    return Object.fromEntries(
+      [...countColumns, 'state'].flatMap((key) => (counted[key] === undefined ? [] : [[key, counted[key]]])),
+    );
+  };
+  if (sampled?.messages !== undefined && !isOutOfService(queue)) {
+    // For minutes after an election, the statistics add what the former leader last counted.
+    const known = queue.type === 'quorum' ? [await cluster.answering(), ...cluster.nodes] : [];
+    const leader = known.find(({ name }) => name === queue.leader);
+    let current = leader && (await countAt(leader.api).catch(asUnknown));
+    // Behind a load balancer, this 0 may be from a follower.
+    if (current?.messages === 0 && sampled.messages > 0)
+      current = await getQueueCounts(api, record.vhost ?? '', record.name ?? '').catch(asUnknown);
+    return { queue: { ...queue, ...current, state: queue.state } as Queue, hasStatistics: true, statistics: queue };
+  }
   if (areOff || sampled) gaps.add('rates, consumers', areOff ? statisticsOff : queueWithoutStatistics);
   const totals = await gaps.read('counts', async () => {
     if (isOutOfService(queue)) throw new CheckFailed(queueWithoutStatistics);
@@ -136,11 +152,9 @@ async function readFigures(
     if (!areOff && !isLive) throw new CheckFailed(sampled ? queueWithoutStatistics : 'they need the statistics');
     // Any other node answers 0 for a quorum queue.
     const [leader] = queue.type === 'quorum' ? await cluster.named([queue.leader ?? queue.node ?? '']) : [];
-    const query = { disable_stats: true, enable_queue_totals: true };
-    const counted = await (leader?.api ?? api).request('GET', place, { query });
-    const { messages, messages_ready, messages_unacknowledged, state } = expectObject<Queue>(api, counted);
-    if (messages === undefined) gaps.add('counts', 'the queue reports none');
-    return { messages, messages_ready, messages_unacknowledged, state: state ?? queue.state } as Queue;
+    const counted = await countAt(leader?.api ?? api);
+    if (counted.messages === undefined) gaps.add('counts', 'the queue reports none');
+    return { messages: undefined, messages_ready: undefined, messages_unacknowledged: undefined, ...counted } as Queue;
   });
   return { queue: { ...queue, ...totals }, hasStatistics: false };
 }
