@@ -122,20 +122,26 @@ export async function* queueItemsWithDown(
   yield [...listed, ...unlisted.map((queue) => ({ ...queue, state: 'down' }))];
 }
 
-/**
- * With Mnesia, a queue that no node has started since the cluster's boot is only in the list with totals. One queue that
- * hangs blocks that list, so this throws TimedOut after `deadline` ms.
- */
+/** With Mnesia, a queue that no node has started since the cluster's boot is only in the list with totals. */
 export async function listDownQueues(
   api: ManagementApi,
   vhost: string,
   columns: readonly string[],
   deadline = 5000,
 ): Promise<readonly Queue[]> {
+  return (await listTotals(api, vhost, columns, deadline)).filter(({ state }) => state === 'down');
+}
+
+/** Asks every queue itself, with its `state`. One queue that hangs blocks this list, so it throws TimedOut after `deadline` ms. */
+export async function listTotals(
+  api: ManagementApi,
+  vhost: string,
+  columns: readonly string[],
+  deadline: number,
+): Promise<readonly Queue[]> {
   const wanted = columnList([...new Set(['vhost', 'name', 'state', ...columns])]);
   const query = { columns: wanted, disable_stats: true, enable_queue_totals: true };
-  const queues = expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline }));
-  return queues.filter(({ state }) => state === 'down');
+  return expectList<Queue>(api, await api.request('GET', queuesPath(vhost), { query, deadline }));
 }
 
 /** Streaming version of `listQueues`, with the placement that the statistics report. */

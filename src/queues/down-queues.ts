@@ -50,15 +50,17 @@ async function otherList(api: ManagementApi, listing: Listing, length: Promise<n
   );
 }
 
+/** The totals ask every queue, so a long list needs more time before a queue counts as hung. */
+export const searchDeadline = ({ timeout }: Listing, length: number): number => Math.min(timeout, 5000 + 5 * length);
+
 async function unstartedQueues(api: ManagementApi, listing: Listing, length: Promise<number>) {
-  const { vhost, fields, timeout, reportGap } = listing;
+  const { vhost, fields, reportGap } = listing;
   const query = { columns: 'name,running', disable_stats: true };
   // A user without the tag monitoring may not list the nodes.
   const nodes = await api.request('GET', path`nodes`, { query }).catch(asUnknown);
   const down = nodes === undefined ? undefined : expectList<ClusterNode>(api, nodes).filter(({ running }) => !running);
   if (down?.length === 0) return [];
-  // The search asks every queue, so a long list needs more time before a queue counts as hung.
-  const deadline = Math.min(timeout, 5000 + 5 * (await length));
+  const deadline = searchDeadline(listing, await length);
   return listDownQueues(api, vhost, fields, deadline).catch((cause: unknown) => {
     if (!(cause instanceof TimedOut)) throw cause;
     const lacking = down ? `the queues of ${down.map(({ name }) => name).join(', ')}` : 'queues that are down';

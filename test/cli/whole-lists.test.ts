@@ -16,6 +16,22 @@ async function ask(answers: Readonly<Record<string, Answer>>, line: string, stdo
   return { ...(await run(['--config', tool.config, ...line.split(' ')])), calls: tool.calls() };
 }
 
+describe('the statistics count a former leader too', () => {
+  const quorum = (messages: number) => [queue('q', { type: 'quorum', messages, consumers: 1 })];
+  const line = 'list_queues -s name messages consumers';
+
+  it('so a quorum queue has the count of its leader', async () => {
+    const answer: Answer = (response, { query }) => json(response, quorum(query.enable_queue_totals ? 3 : 6));
+    expect(await ask({ 'GET queues/%2F': answer }, line)).toMatchObject({ code: 0, stdout: 'q\t3\t1\n' });
+  });
+
+  it('so the list is partial if the queues do not answer', async () => {
+    const answer: Answer = (response, { query }) => query.enable_queue_totals || json(response, quorum(6));
+    const stderr = expect.stringContaining('may be too high');
+    expect(await ask({ 'GET queues/%2F': answer }, line)).toMatchObject({ code: 69, stdout: 'q\t6\t1\n', stderr });
+  });
+});
+
 describe('a queue that is down', () => {
   const [up, down] = [queue('up', { messages: 3 }), queue('lost', { state: 'down' })];
   const answering =

@@ -1,12 +1,14 @@
 import type { ManagementApi } from '../../api/management-api.ts';
 import { hasStatisticsDisabled } from '../../api/overview.ts';
-import { isStatisticsColumn, listQueues, type Queue, queueItems } from '../../api/queues.ts';
+import { isStatisticsColumn, listQueues, listTotals, type Queue, queueItems } from '../../api/queues.ts';
 import { prefetchOrEmpty } from '../../api/refusals.ts';
 import { type Items, prefetchFirstBatch } from '../../async/items.ts';
 import { invokedTool } from '../../cli/process/program.ts';
-import { NotOverHttp } from '../../errors.ts';
+import { healthAdvice } from '../../cluster/sick-errors.ts';
+import { NotOverHttp, TimedOut, Unavailable } from '../../errors.ts';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.ts';
-import { type Listing, withDownQueues } from '../../queues/down-queues.ts';
+import { type Listing, searchDeadline, withDownQueues } from '../../queues/down-queues.ts';
+import { isServing } from '../../queues/shards.ts';
 import { type Feature, hasFeature } from '../../versions/capabilities.ts';
 import { isExactOverHttp, scalarTerm } from './http-column.ts';
 import { messageRateColumn } from './rates.ts';
@@ -142,16 +144,20 @@ export function httpFields(names: readonly string[], withNode: boolean): readonl
 const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'];
 
 /**
- * Streams a virtual host's queues with the given fields. Sends a second request only if the cheap totals are missing
- * for a queue (streams, in every version so far). As in rabbitmqctl, an unknown virtual host gives an empty list.
+ * Streams a virtual host's queues with the given fields. Sends a second request only for counts that the first cannot
+ * give: the totals lack those of streams, and the statistics can overstate those of quorum queues. As in rabbitmqctl, an unknown virtual host gives an empty list.
  */
 export function queuesWithTotals(api: ManagementApi, listing: Listing): Promise<Items<Queue>> {
-  return prefetchOrEmpty(api, withDownQueues(api, listing, streamWithTotals(api, listing.vhost, listing.fields)));
+  return prefetchOrEmpty(api, withDownQueues(api, listing, streamWithTotals(api, listing)));
 }
 
-async function* streamWithTotals(api: ManagementApi, vhost: string, fields: readonly string[]): Items<Queue> {
+async function* streamWithTotals(api: ManagementApi, listing: Listing): Items<Queue> {
+  const { vhost, fields } = listing;
   const wanted = fields.filter((field) => totalFields.includes(field));
   const hasTotals = (queue: Queue) => wanted.every((field) => queue[field] !== undefined);
+  const isSampled = fields.some(isStatisticsColumn);
+  // After an election, the statistics add what the former leader last counted, for seconds or minutes.
+  const isDoubtful = (queue: Queue) => isSampled && queue.type === 'quorum' && wanted.some((field) => queue[field]);
   const rest: Queue[] = [];
   // The statistics can name a former replica for minutes. `listQueues` corrects them by the queue's record.
   const hasPlacement = fields.some((field) => ['members', 'leader', 'online'].includes(field));
@@ -159,11 +165,28 @@ async function* streamWithTotals(api: ManagementApi, vhost: string, fields: read
     ? [await listQueues(api, vhost, [...fields, 'members'])]
     : queueItems(api, vhost, fields);
   for await (const batch of batches) {
-    if (rest.length === 0 && batch.every(hasTotals)) yield batch;
+    if (rest.length === 0 && batch.every((queue) => hasTotals(queue) && !isDoubtful(queue))) yield batch;
     // The rest waits for the second answer: their order is the server's.
     else rest.push(...batch);
   }
-  if (rest.length > 0) yield fillMissing(rest, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
+  if (rest.length === 0) return;
+  const counted = rest.some(isDoubtful) ? await leaderCounts(api, listing, wanted, rest.length) : undefined;
+  const queues = rest.map((queue) => (isDoubtful(queue) ? { ...queue, ...counted?.get(queue.name) } : queue));
+  yield queues.every(hasTotals)
+    ? queues
+    : fillMissing(queues, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
+}
+
+/** The counts of the queues that serve, by name. A queue that is down may report 0. */
+async function leaderCounts(api: ManagementApi, listing: Listing, wanted: readonly string[], length: number) {
+  const deadline = searchDeadline(listing, length);
+  const queues = await listTotals(api, listing.vhost, wanted, deadline).catch((cause: unknown) => {
+    if (!(cause instanceof TimedOut)) throw cause;
+    const problem = `the counts of quorum queues may be too high, because not all queues answered within ${Math.round(deadline / 1000)} s`;
+    listing.reportGap(new Unavailable(problem, { hint: `A queue or a node may hang. ${healthAdvice()}`, cause }));
+    return [];
+  });
+  return new Map(queues.flatMap(({ state, ...counts }) => (isServing(state) ? [[counts.name, counts]] : [])));
 }
 
 /** Fills missing fields from the second response. */
