@@ -1,6 +1,6 @@
 import { type ManagementApi, path } from '../api/management-api.ts';
 import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.ts';
-import { getQueueCounts, type Queue, withCurrentPlacement } from '../api/queues.ts';
+import { type Queue, withCurrentPlacement } from '../api/queues.ts';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.ts';
 import type { Binding } from '../api/topology.ts';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.ts';
@@ -135,10 +135,9 @@ async function readFigures(
     // For minutes after an election, the statistics add what the former leader last counted.
     const known = queue.type === 'quorum' ? [await cluster.answering(), ...cluster.nodes] : [];
     const leader = known.find(({ name }) => name === queue.leader);
-    let current = leader && (await countAt(leader.api).catch(asUnknown));
-    // Behind a load balancer, this 0 may be from a follower.
-    if (current?.messages === 0 && sampled.messages > 0)
-      current = await getQueueCounts(api, record.vhost ?? '', record.name ?? '').catch(asUnknown);
+    const counted = leader && (await countAt(leader.api).catch(asUnknown));
+    // A leader answers 0 in its first seconds, and so does a follower behind a load balancer.
+    const current = counted?.messages ? counted : {};
     return { queue: { ...queue, ...current, state: queue.state } as Queue, hasStatistics: true, statistics: queue };
   }
   if (areOff || sampled) gaps.add('rates, consumers', areOff ? statisticsOff : queueWithoutStatistics);

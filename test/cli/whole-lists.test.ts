@@ -25,6 +25,11 @@ describe('the statistics count a former leader too', () => {
     expect(await ask({ 'GET queues/%2F': answer }, line)).toMatchObject({ code: 0, stdout: 'q\t3\t1\n' });
   });
 
+  it('but the 0 of a leader that has just been elected is not believed', async () => {
+    const answer: Answer = (response, { query }) => json(response, quorum(query.enable_queue_totals ? 0 : 3));
+    expect(await ask({ 'GET queues/%2F': answer }, line)).toMatchObject({ code: 0, stdout: 'q\t3\t1\n' });
+  });
+
   it('so the list is partial if the queues do not answer', async () => {
     const answer: Answer = (response, { query }) => query.enable_queue_totals || json(response, quorum(6));
     const stderr = expect.stringContaining('may be too high');

@@ -60,13 +60,16 @@ test('a queue that has lost a replica is not called free of problems', async () 
   expect(stdout).toMatch(/rabbit@mq2 \(offline\)\n.*Health +A replica is offline/s);
 });
 
-test.each([1, 0])('the statistics count a former leader too, and the node answers %d', async (answered) => {
+test.each([
+  [1, 1],
+  [0, 2],
+])('the statistics add a former leader: a leader that answers %d gives %d', async (answered, shown) => {
   const queue = { name: 'q', type: 'quorum', leader: 'rabbit@mq1', members: ['rabbit@mq1'], state: 'running' };
   const having = (messages: number) => ({ ...queue, messages, messages_ready: messages, messages_unacknowledged: 0 });
   const one: Answer = (response, { query }) => json(response, having(query.enable_queue_totals ? answered : 2));
-  const answers = { 'GET nodes': members, 'GET queues/%2F/q': one, 'GET queues/%2F': [having(1)] };
+  const answers = { 'GET nodes': members, 'GET queues/%2F/q': one };
   const { stdout } = await ask(answers, 'describe-queue q -o json');
-  expect(JSON.parse(stdout)).toMatchObject({ messages: 1, messages_ready: 1, messages_in_unknown_state: 0 });
+  expect(JSON.parse(stdout)).toMatchObject({ messages: shown, messages_ready: shown, messages_in_unknown_state: 0 });
 });
 
 test('describe-queue invents nothing for the parts that are forbidden or late', async () => {

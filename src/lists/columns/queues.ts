@@ -8,7 +8,6 @@ import { healthAdvice } from '../../cluster/sick-errors.ts';
 import { NotOverHttp, TimedOut, Unavailable } from '../../errors.ts';
 import { AmqpTable, Atom, Float, type Properties, type Term } from '../../format/erlang/term.ts';
 import { type Listing, searchDeadline, withDownQueues } from '../../queues/down-queues.ts';
-import { isServing } from '../../queues/shards.ts';
 import { type Feature, hasFeature } from '../../versions/capabilities.ts';
 import { isExactOverHttp, scalarTerm } from './http-column.ts';
 import { messageRateColumn } from './rates.ts';
@@ -177,16 +176,16 @@ async function* streamWithTotals(api: ManagementApi, listing: Listing): Items<Qu
     : fillMissing(queues, await listQueues(api, vhost, [...fields, 'consumers']), wanted);
 }
 
-/** The counts of the queues that serve, by name. A queue that is down may report 0. */
+/** The counts by name. A 0 is left out, because a queue reports it while it is down, and in a leader's first seconds. */
 async function leaderCounts(api: ManagementApi, listing: Listing, wanted: readonly string[], length: number) {
   const deadline = searchDeadline(listing, length);
-  const queues = await listTotals(api, listing.vhost, wanted, deadline).catch((cause: unknown) => {
+  const queues = await listTotals(api, listing.vhost, ['messages', ...wanted], deadline).catch((cause: unknown) => {
     if (!(cause instanceof TimedOut)) throw cause;
     const problem = `the counts of quorum queues may be too high, because not all queues answered within ${Math.round(deadline / 1000)} s`;
     listing.reportGap(new Unavailable(problem, { hint: `A queue or a node may hang. ${healthAdvice()}`, cause }));
     return [];
   });
-  return new Map(queues.flatMap(({ state, ...counts }) => (isServing(state) ? [[counts.name, counts]] : [])));
+  return new Map(queues.flatMap(({ state, ...counts }) => (counts.messages ? [[counts.name, counts]] : [])));
 }
 
 /** Fills missing fields from the second response. */
