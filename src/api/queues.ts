@@ -170,14 +170,13 @@ export async function getQueue(api: ManagementApi, vhost: string, name: string):
  * report is absent.
  */
 export async function getQueueCounts(api: ManagementApi, vhost: string, name: string): Promise<Queue> {
-  const columns = { columns: 'name,messages,messages_ready,messages_unacknowledged' };
-  const query = { ...columns, disable_stats: true, enable_queue_totals: true };
+  const columns = ['name', 'messages', 'messages_ready', 'messages_unacknowledged'];
   try {
-    const queues = expectList<Queue>(api, await api.request('GET', path`queues/${vhost}`, { query, deadline: 5000 }));
-    return queues.find((queue) => queue.name === name) ?? {};
+    return (await listTotals(api, vhost, columns, 5000)).find((queue) => queue.name === name) ?? {};
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
-    return expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query: columns }));
+    const query = { columns: columnList(columns) };
+    return expectObject(api, await api.request('GET', path`queues/${vhost}/${name}`, { query }));
   }
 }
 

@@ -1,6 +1,6 @@
 import { type ManagementApi, path } from '../api/management-api.ts';
 import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.ts';
-import { type Queue, withCurrentPlacement } from '../api/queues.ts';
+import { getQueueCounts, type Queue, withCurrentPlacement } from '../api/queues.ts';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.ts';
 import type { Binding } from '../api/topology.ts';
 import { queueWithoutStatistics, statisticsOff, whyNoRates } from '../checks/facts/missing-data.ts';
@@ -135,8 +135,11 @@ async function readFigures(
     // For minutes after an election, the statistics add what the former leader last counted.
     const known = queue.type === 'quorum' ? [await cluster.answering(), ...cluster.nodes] : [];
     const leader = known.find(({ name }) => name === queue.leader);
-    const counted = leader && (await countAt(leader.api).catch(asUnknown));
-    // A leader answers 0 in its first seconds, and so does a follower behind a load balancer.
+    let counted = leader && (await countAt(leader.api).catch(asUnknown));
+    // A follower behind a load balancer answers 0. The list asks the leader through any node, but wakes every queue.
+    if (queue.type === 'quorum' && sampled.messages > 0 && !counted?.messages)
+      counted = await gaps.read('counts', () => getQueueCounts(api, record.vhost ?? '', record.name ?? ''));
+    // A leader answers 0 in its first seconds.
     const current = counted?.messages ? counted : {};
     return { queue: { ...queue, ...current, state: queue.state } as Queue, hasStatistics: true, statistics: queue };
   }

@@ -61,13 +61,14 @@ test('a queue that has lost a replica is not called free of problems', async () 
 });
 
 test.each([
-  [1, 1],
-  [0, 2],
-])('the statistics add a former leader: a leader that answers %d gives %d', async (answered, shown) => {
+  [1, 0, 1],
+  [0, 1, 1],
+  [0, 0, 2],
+])('the statistics say 2, the node %d and the list %d: a quorum queue has %d', async (answered, listed, shown) => {
   const queue = { name: 'q', type: 'quorum', leader: 'rabbit@mq1', members: ['rabbit@mq1'], state: 'running' };
   const having = (messages: number) => ({ ...queue, messages, messages_ready: messages, messages_unacknowledged: 0 });
   const one: Answer = (response, { query }) => json(response, having(query.enable_queue_totals ? answered : 2));
-  const answers = { 'GET nodes': members, 'GET queues/%2F/q': one };
+  const answers = { 'GET nodes': members, 'GET queues/%2F/q': one, 'GET queues/%2F': [having(listed)] };
   const { stdout } = await ask(answers, 'describe-queue q -o json');
   expect(JSON.parse(stdout)).toMatchObject({ messages: shown, messages_ready: shown, messages_in_unknown_state: 0 });
 });

@@ -144,7 +144,8 @@ const totalFields = ['messages', 'messages_ready', 'messages_unacknowledged'];
 
 /**
  * Streams a virtual host's queues with the given fields. Sends a second request only for counts that the first cannot
- * give: the totals lack those of streams, and the statistics can overstate those of quorum queues. As in rabbitmqctl, an unknown virtual host gives an empty list.
+ * give: the totals lack those of streams, and the statistics can overstate those of quorum queues. As in rabbitmqctl,
+ * an unknown virtual host gives an empty list.
  */
 export function queuesWithTotals(api: ManagementApi, listing: Listing): Promise<Items<Queue>> {
   return prefetchOrEmpty(api, withDownQueues(api, listing, streamWithTotals(api, listing)));
@@ -163,13 +164,15 @@ async function* streamWithTotals(api: ManagementApi, listing: Listing): Items<Qu
   const batches = hasPlacement
     ? [await listQueues(api, vhost, [...fields, 'members'])]
     : queueItems(api, vhost, fields);
+  let length = 0;
   for await (const batch of batches) {
+    length += batch.length;
     if (rest.length === 0 && batch.every((queue) => hasTotals(queue) && !isDoubtful(queue))) yield batch;
     // The rest waits for the second answer: their order is the server's.
     else rest.push(...batch);
   }
   if (rest.length === 0) return;
-  const counted = rest.some(isDoubtful) ? await leaderCounts(api, listing, wanted, rest.length) : undefined;
+  const counted = rest.some(isDoubtful) ? await leaderCounts(api, listing, wanted, length) : undefined;
   const queues = rest.map((queue) => (isDoubtful(queue) ? { ...queue, ...counted?.get(queue.name) } : queue));
   yield queues.every(hasTotals)
     ? queues
