@@ -44,6 +44,14 @@ Served = [Record || {_, Q} = Record <- Records, lists:member(Home(Q), Running)],
 Infos = maps:from_list(lists:zip([Key || {Key, _} <- Served], CallAll([
   {Home(Q), rabbit_amqqueue, info, [Q | [Keys(Q) || amqqueue:get_type(Q) =/= rabbit_classic_queue]]} || {_, Q} <- Served],
   2500 + length(Served)))),
+%% A leader that has just been elected reports 0, so only its own state can confirm that count.
+Zeros = [Record || {Key, Q} = Record <- Served, amqqueue:get_type(Q) =:= rabbit_quorum_queue,
+  Info <- [maps:get(Key, Infos)], is_list(Info), lists:member({messages, 0}, Info)],
+Overviews = CallAll([{Home(Q), ra, member_overview, [amqqueue:get_pid(Q)]} || {_, Q} <- Zeros], 2500 + length(Zeros)),
+Unknown = maps:from_list([{Key, case Overview of
+  {ok, #{machine := #{num_messages := 0}}, _} -> [];
+  _ -> [messages, messages_ready, messages_unacknowledged]
+end} || {{Key, _}, Overview} <- lists:zip(Zeros, Overviews)]),
 Queue = fun({[V, Name] = Key, Q}) ->
   Info = maps:get(Key, Infos, [{state, down}]),
   Replicas = case amqqueue:get_type_state(Q) of
@@ -53,7 +61,7 @@ Queue = fun({[V, Name] = Key, Q}) ->
   Optional = [{state, S} || is_list(Info), {state, S} <- Info, is_atom(S)]
     ++ [{K, P} || {K, P} <- [{policy, rabbit_policy:name(Q)}, {operator_policy, rabbit_policy:name_op(Q)}], is_binary(P)]
     ++ [Pair || Replicas =/= [], Pair <- [{leader, Home(Q)}, {members, Replicas}, {online, Replicas -- (Replicas -- Running)}]],
-  maps:merge(maps:merge(Figures(Info), maps:from_list(Optional)), #{
+  maps:merge(maps:merge(maps:without(maps:get(Key, Unknown, []), Figures(Info)), maps:from_list(Optional)), #{
     vhost => V, name => Name, node => Home(Q), type => maps:get(amqqueue:get_type(Q), Types, amqqueue:get_type(Q)),
     durable => amqqueue:is_durable(Q), auto_delete => amqqueue:is_auto_delete(Q),
     exclusive => is_pid(amqqueue:get_exclusive_owner(Q)), arguments => rabbit_misc:amqp_table(amqqueue:get_arguments(Q))})
