@@ -35,7 +35,7 @@ interface DescribeContext {
   countConsumers(queue: Queue): Promise<number | undefined>;
 }
 
-/** Reads all about one queue, and lists no others. Undefined if it does not exist. Throws the API errors of its lookup. */
+/** Reads all about one queue. Undefined if it does not exist. Throws the API errors of its lookup. */
 export async function describeQueue(context: DescribeContext, vhost: string, name: string) {
   const { cluster, settings: options } = context;
   const record = await getDefinition(cluster.api, vhost, name).catch(async (error: unknown) => {
