@@ -46,8 +46,6 @@ const longest = [
   'parity/lists.test.ts',
   'parity/membership.test.ts',
   'parity/plugins.test.ts',
-  'hosts/containers.test.ts',
-  'hosts/lost-majority.test.ts',
   'hosts/every-tag.test.ts',
   'hosts/examples.test.ts',
   'hosts/migrate-queues',
