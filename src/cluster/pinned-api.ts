@@ -36,7 +36,7 @@ export class PinnedApi implements ManagementApi {
   answeringNode: string | undefined;
   #options: PinnedOptions;
   #pinning: Promise<PinnedTarget> | undefined;
-  #isCertain = false;
+  #recheck: Promise<void> | undefined;
   #url: string;
 
   constructor(options: PinnedOptions) {
@@ -84,10 +84,16 @@ export class PinnedApi implements ManagementApi {
 
   /** Repeats the identity check to detect a load balancer, which would let another node answer for this one. */
   async #recheckIdentity(api: ManagementApi, { node }: Overview): Promise<void> {
-    if (this.#isCertain || node === undefined || new URL(api.url).hostname === hostOf(node)) return;
-    const again = await getOverview(api, identityColumns);
-    if (again.node !== undefined && again.node !== node) throw wrongNodeError(again.node, node, api.url);
-    this.#isCertain = true;
+    if (node === undefined || new URL(api.url).hostname === hostOf(node)) return;
+    const ask = async () => {
+      const again = await getOverview(api, identityColumns);
+      if (again.node !== undefined && again.node !== node) throw wrongNodeError(again.node, node, api.url);
+    };
+    this.#recheck ??= ask().catch((error: unknown) => {
+      this.#recheck = undefined;
+      throw error;
+    });
+    return this.#recheck;
   }
 
   #pinned(): Promise<PinnedTarget> {

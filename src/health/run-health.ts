@@ -1,7 +1,7 @@
 import type { Queue } from '../api/queues.ts';
 import { systemClock } from '../async/clock.ts';
 import { checkNames, type Level, type Thresholds } from '../checks/finding.ts';
-import { findPolicyTies, markPolicies } from '../checks/topology/policy-ties.ts';
+import { findPolicyTies } from '../checks/topology/policy-ties.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import {
   resolveThreshold,
@@ -70,16 +70,16 @@ export function runHealth(context: HealthContext): Result {
     verbatim: true,
     start: async (sink) => {
       const print = (text: string) => sink('stdout', Buffer.from(`${text}\n`));
-      const inUse = new Set<string>();
-      const unreplicated = unreplicatedWatcher();
-      const onQueue = (queue: Queue) => {
-        markPolicies(inUse, queue);
-        unreplicated.visit(queue);
+      let listed: readonly Queue[] | undefined;
+      const onListed = (queues: typeof listed) => {
+        listed = queues;
       };
-      const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue });
+      const unreplicated = unreplicatedWatcher();
+      const onQueue = flags.nagios ? undefined : unreplicated.visit;
+      const check = () => takeHealth(cluster, { ...options, diagnoses: !flags.nagios, onQueue, onListed });
       const report = await (flags.probe ? (await import('./probe/probe.ts')).checkAndProbe(context, check) : check());
       const noted = unreplicated.addNote(report, options.skip);
-      const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, inUse) });
+      const withNotes = async () => ({ ...report, notes: await notesOf(cluster, noted, options, listed) });
       if (flags.nagios) await print(visibleLines(nagiosLine(report, options.limits)));
       else if (outputFormat === 'json') await print(JSON.stringify(reportJson(await withNotes())));
       else if (!flags.quiet && !flags.silent)
@@ -97,7 +97,7 @@ async function notesOf(
   cluster: Cluster,
   { level, nodes, notes, notChecked }: HealthReport,
   { skip, apiOnly }: HealthOptions,
-  inUse: ReadonlySet<string>,
+  listed: readonly Queue[] | undefined,
 ) {
   const version = nodes.find((node) => node.version !== undefined)?.version;
   if (level === 'critical' || version === undefined) return notes;
@@ -107,7 +107,7 @@ async function notesOf(
   );
   const logging = apiOnly || skipsLogs ? [] : nodes.filter(({ answers }) => answers).map(({ name }) => name);
   const more = await Promise.all([
-    skip.includes('policies') ? [] : findPolicyTies(cluster.api, version, inUse),
+    skip.includes('policies') ? [] : findPolicyTies(cluster.api, version, listed),
     logging.length === 0 ? [] : cluster.named(logging).then(findRefused),
   ]);
   return [...(notes ?? []), ...hideInReport(more.flat())];
@@ -157,12 +157,15 @@ export async function findSymptoms({ cluster, settings }: Pick<HealthContext, 'c
     'unroutable',
     'access',
   ];
-  const inUse = new Set<string>();
-  const report = await takeHealth(cluster, { ...options, skip, onQueue: (queue) => markPolicies(inUse, queue) });
+  let listed: readonly Queue[] | undefined;
+  const onListed = (queues: typeof listed) => {
+    listed = queues;
+  };
+  const report = await takeHealth(cluster, { ...options, skip, onListed });
   const found = [...report.findings, ...(report.notes ?? [])];
   // Policies can explain only what is found about a queue.
   if (!found.some(({ objects }) => objects?.[0]?.kind === 'queue')) return found;
-  return [...report.findings, ...((await notesOf(cluster, report, { ...options, skip }, inUse)) ?? [])];
+  return [...report.findings, ...((await notesOf(cluster, report, { ...options, skip }, listed)) ?? [])];
 }
 
 /** An empty list in the config file means all, so that a cluster can undo the defaults. */

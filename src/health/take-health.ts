@@ -1,5 +1,6 @@
 import { ProxyFailed } from '../api/errors.ts';
 import type { ManagementApi } from '../api/management-api.ts';
+import type { Queue } from '../api/queues.ts';
 import { systemClock } from '../async/clock.ts';
 import { checkChannelLimits } from '../checks/applications/channel-limit.ts';
 import { hiddenVhosts } from '../checks/facts/missing-data.ts';
@@ -85,6 +86,8 @@ export interface HealthOptions {
   /** Asks the machines why a node is down or apart, and what fills a disk. That can take longer than a monitoring system waits. */
   readonly diagnoses?: boolean;
   readonly onQueue?: Snapshot['onQueue'];
+  /** Gets the result of `Snapshot.queueList`. */
+  readonly onListed?: (queues: readonly Queue[] | undefined) => void;
 }
 
 /**
@@ -129,6 +132,7 @@ async function judgeNodes(
   const [first] = answering(nodes);
   // A command for the cluster must not go to a node that runs apart from it.
   using _route = advisingThrough(known.some(({ name }) => name === first?.name) ? undefined : first?.name);
+  const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
   let hidden: Promise<readonly string[]> | undefined;
   const snapshot: Snapshot = {
     cluster,
@@ -138,19 +142,20 @@ async function judgeNodes(
     hasNotes: diagnoses,
     sleep: systemClock.sleep,
     onQueue: options.onQueue,
+    queueList: wanted.some(([, check]) => check === checkQueues) ? Promise.withResolvers() : undefined,
     vhosts,
-    hiddenVhosts: () =>
+    hiddenVhosts: (scope = { vhosts }) =>
       (hidden ??= hiddenVhosts(first?.node.api ?? cluster.api).then((all) =>
-        all.filter((vhost) => inScope({ vhosts })({ vhost })),
+        all.filter((vhost) => inScope(scope)({ vhost })),
       )),
   };
-  const wanted = [...named, ...groups].filter(([checks]) => checks.some((check) => !skip.includes(check)));
   const stored = findRuns(nodes);
   const [runs, ...outcomes] = await Promise.all([
     stored,
     checkConnectionLimits(snapshot, stored),
     ...wanted.map(([, check]) => check(snapshot)),
   ]);
+  options.onListed?.(await snapshot.queueList?.promise);
   const others = mergeOutcomes([...outcomes, { found: [], notChecked: notAsked(nodes) }]);
   const { found, notChecked, notes = [] } = mergeOutcomes([checkLockOut(runs, others), others]);
   const facts = await factsForCauses(found, { ...snapshot, nodes: asked }, { skipped: skip, diagnoses, givenUp });

@@ -105,6 +105,7 @@ function read(objects: Objects, [kind = '', first, second, third]: readonly stri
   if (kind === 'overview') return overview;
   if (kind === 'whoami') return all('users')[0];
   if (kind === 'health') return { status: 'ok' };
+  if (kind === 'deprecated-features') return [];
   if (kind === 'definitions') {
     const part = (list: string) => (first === undefined ? all(list) : (inVhost(list) ?? []));
     const global = first === undefined ? ['vhosts', 'users', 'permissions'] : [];

@@ -1,4 +1,4 @@
-import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
+import { definitionColumns, type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
 import { CliError, Interrupted } from '../../errors.ts';
 import { countMessages } from '../../queues/message-counts.ts';
 import { objectKey } from '../../text/object-key.ts';
@@ -12,21 +12,23 @@ export interface ScannedQueue {
 
 /**
  * Visits each queue that the user may see once. Streams the list, because a cluster may have 100,000 queues. Those
- * without statistics are asked for their totals. Throws the API errors of the first list.
+ * without statistics are asked for their totals. Resolves to the definitions and policies of all. Throws the API errors
+ * of the first list.
  */
 export async function scanQueues(
   { node, overview }: AnsweringNode,
   apiOnly: boolean,
   visit: (one: ScannedQueue) => void,
   moreColumns: readonly string[] = [],
-): Promise<void> {
+  onlyVhost?: string,
+): Promise<readonly Queue[]> {
   const areOff = overview.disable_stats === true;
   const uncounted = new Map<string, Queue>();
-  let total = 0;
+  const definitions: Queue[] = [];
   const list = areOff && overview.enable_queue_totals ? queueItemsWithDown : queueItems;
-  for await (const batch of list(node.api, undefined, [...columns, ...moreColumns])) {
-    total += batch.length;
+  for await (const batch of list(node.api, onlyVhost, [...new Set([...columns, ...moreColumns])])) {
     for (const queue of batch) {
+      definitions.push(definitionOf(queue));
       const isCounted = queue.messages !== undefined;
       if (isCounted || isOutOfService(queue)) visit({ queue, hasStatistics: isCounted && !areOff });
       else uncounted.set(objectKey(queue), queue);
@@ -37,8 +39,8 @@ export async function scanQueues(
     if (queue !== undefined) uncounted.set(objectKey(queue), { ...queue, ...more });
   };
   try {
-    if (uncounted.size > 0 && (areOff || total <= maxQueuesToAsk))
-      for await (const batch of queueItems(node.api, undefined, totalsColumns)) batch.forEach(complete);
+    if (uncounted.size > 0 && (areOff || definitions.length <= maxQueuesToAsk))
+      for await (const batch of queueItems(node.api, onlyVhost, totalsColumns)) batch.forEach(complete);
     // The totals have no count for a stream.
     if (areOff && !apiOnly && [...uncounted.values()].some(isStream))
       for (const { vhost, name, messages } of await countMessages(node.api, { only: isStream, node }))
@@ -48,20 +50,15 @@ export async function scanQueues(
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
   }
   for (const queue of uncounted.values()) visit({ queue, hasStatistics: false });
+  return definitions;
 }
 
+const definitionOf = (queue: Queue): Queue =>
+  Object.fromEntries(keptColumns.filter((column) => column in queue).map((column) => [column, queue[column]]));
+
+const keptColumns = [...definitionColumns, 'operator_policy'];
 const totalsColumns = ['state', 'policy', 'messages', 'messages_unacknowledged'];
-const columns = [
-  ...totalsColumns,
-  'type',
-  'leader',
-  'node',
-  'slave_nodes',
-  'synchronised_slave_nodes',
-  'exclusive',
-  'durable',
-  'auto_delete',
-];
+const columns = [...totalsColumns, ...keptColumns, 'leader', 'node', 'slave_nodes', 'synchronised_slave_nodes'];
 
 /** The totals wake every queue. A large cluster nearly always has a new queue, which is not worth that. */
 const maxQueuesToAsk = 5000;

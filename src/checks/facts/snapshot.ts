@@ -57,12 +57,17 @@ export interface Snapshot {
   readonly hasNotes?: boolean;
   /** The only virtual hosts whose queues, shovels and links are checked. Undefined for all. */
   readonly vhosts?: readonly string[] | undefined;
-  /** `hiddenVhosts` among those, asked once for all checks. */
-  readonly hiddenVhosts?: () => Promise<readonly string[]>;
+  /** `hiddenVhosts` among those, or in another scope. It is asked once for all checks. */
+  readonly hiddenVhosts?: (scope?: Pick<Snapshot, 'vhosts'>) => Promise<readonly string[]>;
   /** Passes the time before a second look. Without it, the first look counts. */
   readonly sleep?: (ms: number) => Promise<void>;
-  /** Is called for each queue that the checks list. */
+  /** Is called for each queue of the cluster that the checks list, also outside `vhosts`. */
   readonly onQueue?: ((queue: Queue) => void) | undefined;
+  /**
+   * `checkQueues` resolves it with the definitions and policies of all queues, so that no other check lists them again,
+   * or with undefined if it has no such list. Absent if it does not run.
+   */
+  readonly queueList?: PromiseWithResolvers<readonly Queue[] | undefined> | undefined;
 }
 
 /** Queries all nodes in parallel, each through its own listener. A failure is recorded, not thrown. */

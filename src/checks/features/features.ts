@@ -13,12 +13,14 @@ import { firstNode, type NamedNode } from '../facts/node-queries.ts';
 import { answering, type Snapshot } from '../facts/snapshot.ts';
 import { type HealthFinding, joinNames, notChecked, type Outcome } from '../finding.ts';
 import { distinctVersions } from '../nodes/versions.ts';
-import { judgeDefinitions, queuesAndPolicies } from '../topology/live-definitions.ts';
+import { judgeDefinitions, type KnownQueues, queuesAndPolicies } from '../topology/live-definitions.ts';
 import { type FlagMember, flagObstacle, khepriObstacle, readFlagMembers } from './flag-guard.ts';
 import { enablesRiskyFlag, type FlagRisk, judgeRiskyFlag, mayHaveOldQueues } from './old-queues.ts';
 
 /** Returns one finding for each deprecated feature that the broker or its definitions show to be in use. */
-export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>): Promise<Outcome> {
+export async function checkDeprecatedFeatures(
+  snapshot: Pick<Snapshot, 'nodes' | 'queueList' | 'hiddenVhosts'>,
+): Promise<Outcome> {
   // Kept outside the callback, so that these findings survive a failure to list the queues.
   const reported: HealthFinding[] = [];
   const defined = await firstNode(snapshot, 'deprecated-features', async (member) => {
@@ -27,8 +29,9 @@ export async function checkDeprecatedFeatures(snapshot: Pick<Snapshot, 'nodes'>)
     reported.push(...used);
     const version = member.overview.rabbitmq_version ?? '';
     const others = unreportedFeatures(version).filter((name) => !used.some((one) => featureOf(one) === name));
-    for (const [name, users] of await featuresInDefinitions(member, version, others)) reported.push(inUse(name, users));
-    const hidden = await hiddenVhosts(member.node.api);
+    const inDefinitions = await featuresInDefinitions(member, version, others, undefined, snapshot.queueList?.promise);
+    for (const [name, users] of inDefinitions) reported.push(inUse(name, users));
+    const hidden = await (snapshot.hiddenVhosts?.({}) ?? hiddenVhosts(member.node.api));
     if (hidden.length > 0) throw new CheckFailed(hiddenVhostsReason(hidden));
     return [];
   });
@@ -63,6 +66,7 @@ export async function featuresInDefinitions(
   version: string,
   features: readonly string[],
   ignores?: ObjectFilter,
+  known?: KnownQueues,
 ): Promise<ReadonlyMap<string, string>> {
   const permitted = new Map(features.map((name) => [name, false]));
   const refused = await judgeDefinitions(
@@ -71,6 +75,7 @@ export async function featuresInDefinitions(
     (kind, object) =>
       findRefusals(kind, object, { version, permitted }).filter(({ feature = '' }) => permitted.has(feature)),
     ignores,
+    known,
   );
   const texts = new Map<string, string>();
   for (const { feature = '', objects, remedy } of refused) {

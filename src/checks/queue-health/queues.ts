@@ -3,11 +3,11 @@ import { type ManagementApi, path } from '../../api/management-api.ts';
 import { type Queue, queueItems, queueItemsWithDown } from '../../api/queues.ts';
 import { hasQueueTotals } from '../../api/unlisted-queues.ts';
 import { collectItems } from '../../async/items.ts';
-import { type CliError, NotFound, NotPermitted } from '../../errors.ts';
+import { CliError, Interrupted, NotFound, NotPermitted } from '../../errors.ts';
 import { commandToType, lines } from '../../text/advice.ts';
 import { hasFeature } from '../../versions/capabilities.ts';
 import { hiddenVhosts, notCheckedIn, queueWithoutStatistics, statisticsOff } from '../facts/missing-data.ts';
-import { askEach, firstNode, type NamedNode } from '../facts/node-queries.ts';
+import { askEach, firstNode, isUnanswered, type NamedNode } from '../facts/node-queries.ts';
 import { isOutOfService, type ScannedQueue, scanQueues } from '../facts/queue-scan.ts';
 import { type AnsweringNode, answering, inScope, type Snapshot } from '../facts/snapshot.ts';
 import {
@@ -70,7 +70,7 @@ export async function checkQueues(snapshot: Snapshot): Promise<Outcome> {
 
 /** Runs the checks of `checkQueues` for one queue that the caller has read, and lists no others. */
 export const checkQueue = (member: AnsweringNode, snapshot: Snapshot, queue: ScannedQueue): Promise<Outcome> =>
-  judgeQueues(member, listChecks(snapshot), snapshot, async (_member, _apiOnly, visit) => visit(queue));
+  judgeQueues(member, listChecks(snapshot), snapshot, async (visit) => visit(queue));
 
 function listChecks(snapshot: Snapshot): readonly QueueCheck[] {
   const mayHaveMirrors = answering(snapshot.nodes).some(({ overview }) =>
@@ -84,17 +84,37 @@ async function checkListedQueues(snapshot: Snapshot): Promise<Outcome> {
   const all = [...checks, ...flowChecks];
   const parts: Outcome[] = [];
   const failure = await firstNode(snapshot, 'leaders', async (member) => {
-    parts.push(await judgeQueues(member, checks, snapshot));
+    parts.push(await judgeQueues(member, checks, snapshot, scanOf(member, snapshot)));
     const hidden = await (snapshot.hiddenVhosts?.() ?? hiddenVhosts(member.node.api));
     parts.push(notCheckedIn(hidden, all));
     return [];
   });
+  snapshot.queueList?.resolve(undefined);
   // All these checks read the same list, so its failure applies to each.
   const reasons = [
     ...failure.found.map(() => 'the queues could not be listed'),
     ...failure.notChecked.map(({ reason }) => reason),
   ];
   return mergeOutcomes([...parts, outcome(failure.found), ...reasons.map((reason) => notChecked(all, reason))]);
+}
+
+type Scan = (visit: (one: ScannedQueue) => void, columns: readonly string[]) => Promise<void>;
+
+/** Lists the whole cluster, unless a single virtual host is all that is wanted. */
+function scanOf(member: AnsweringNode, { apiOnly, vhosts, onQueue, queueList }: Snapshot): Scan {
+  return async (visit, columns) => {
+    if (vhosts?.length === 1 && onQueue === undefined) {
+      queueList?.resolve(undefined);
+      try {
+        return void (await scanQueues(member, apiOnly, visit, columns, vhosts[0]));
+      } catch (error) {
+        // The cluster's list works beside a virtual host that is missing, hidden or down, or whose name a proxy mangles.
+        if (!(error instanceof CliError) || error instanceof Interrupted || isUnanswered(error)) throw error;
+      }
+    }
+    const definitions = await scanQueues(member, apiOnly, visit, columns);
+    queueList?.resolve(definitions);
+  };
 }
 
 type QueueCheck = 'leaders' | 'mirrors' | 'leases' | 'queue-length' | 'unacknowledged';
@@ -109,9 +129,9 @@ async function judgeQueues(
   member: AnsweringNode,
   checks: readonly QueueCheck[],
   snapshot: Snapshot,
-  scan = scanQueues,
+  scan: Scan,
 ): Promise<Outcome> {
-  const { limits, apiOnly, onQueue } = snapshot;
+  const { limits, onQueue } = snapshot;
   const flow = flowWatcher(member, snapshot);
   const work = stuckWatcher(member, snapshot);
   const leaderless: QueueId[] = [];
@@ -151,7 +171,7 @@ async function judgeQueues(
     measure('queue-length', queue.messages);
     if (!isStream) measure('unacknowledged', queue.messages_unacknowledged);
   };
-  await scan(member, apiOnly, visit, [...new Set([...flow.columns, ...work.columns, ...leaseColumns])]);
+  await scan(visit, [...flow.columns, ...work.columns, ...leaseColumns]);
   const [flows, { outcome: stuck, doubts }] = await Promise.all([flow.judge(), work.judge()]);
   const cause = member.overview.disable_stats === true ? statisticsOff : queueWithoutStatistics;
   const judged = outcome(

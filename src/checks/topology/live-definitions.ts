@@ -2,7 +2,7 @@ import type { Fields } from '../../api/definitions.ts';
 import type { ManagementApi } from '../../api/management-api.ts';
 import { listParameters } from '../../api/parameters.ts';
 import { listPolicies, type PolicyKind } from '../../api/policies.ts';
-import { queueItems } from '../../api/queues.ts';
+import { type Queue, queueItems } from '../../api/queues.ts';
 import { bindingItems, exchangeItems } from '../../api/topology.ts';
 import { collectItems } from '../../async/items.ts';
 import { NotPermitted } from '../../errors.ts';
@@ -15,17 +15,19 @@ import { joinQueues } from '../queue-list.ts';
 
 /**
  * Applies `judge` to the objects of these kinds that the user may see. Returns each distinct problem with all its
- * `members`, and a text that names the first `objects`, such as `queue orders in shop`. Throws API errors.
+ * `members`, and a text that names the first `objects`, such as `queue orders in shop`. Lists the queues unless the
+ * caller has them in `known`. Throws API errors.
  */
 export async function judgeDefinitions<Found extends { readonly problem: string }>(
   api: ManagementApi,
   kinds: readonly LiveKind[],
   judge: (kind: LiveKind, object: Fields) => readonly Found[],
   ignores?: (kind: LiveKind, object: Fields) => boolean,
+  known?: KnownQueues,
 ): Promise<readonly (Found & { readonly objects: string; readonly members: readonly LiveObject[] })[]> {
   const groups = new Map<string, { found: Found; names: string[]; members: LiveObject[] }>();
   for (const kind of kinds) {
-    for await (const batch of listed(api, kind)) {
+    for await (const batch of listed(api, kind, known)) {
       for (const fields of batch) {
         const { vhost = '/', name = '' } = fields;
         // The table refuses the names that the server generates, and would ignore the arguments of such queues.
@@ -85,10 +87,13 @@ export function refusableKinds(from: string, to: string): readonly LiveKind[] {
 
 type Listed = { readonly vhost?: string; readonly name?: string };
 
-async function* listed(api: ManagementApi, kind: LiveKind): AsyncIterable<readonly Listed[]> {
-  if (kind === 'queues')
-    yield* queueItems(api, undefined, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
-  else if (kind === 'parameters') yield await listParameters(api);
+export type KnownQueues = Promise<readonly Queue[] | undefined>;
+
+async function* listed(api: ManagementApi, kind: LiveKind, known?: KnownQueues): AsyncIterable<readonly Listed[]> {
+  if (kind === 'queues') {
+    const queues = await known;
+    yield* queues ? [queues] : queueItems(api, undefined, ['type', 'durable', 'auto_delete', 'exclusive', 'arguments']);
+  } else if (kind === 'parameters') yield await listParameters(api);
   else if (kind !== 'bindings') yield await visiblePolicies(api, kind === 'policies' ? kind : 'operator-policies');
   else {
     const withSourceType = sourceTypeAdder(await collectItems(exchangeItems(api, undefined, ['name', 'type'])));

@@ -26,16 +26,16 @@ interface Rivals {
 
 /**
  * Finds queues and exchanges for which several policies have the highest priority. RabbitMQ applies one of them, and
- * does not define which. Also finds policies that apply to nothing; `inUse` has those that are known to apply. What
- * cannot be compared becomes a note as well.
+ * does not define which. Also finds policies that apply to nothing; What cannot be compared becomes a note as
+ * well. `listed` has all queues with their policies, if the caller has read them.
  */
 export async function findPolicyTies(
   api: ManagementApi,
   version: string,
-  inUse: ReadonlySet<string>,
+  listed: readonly Queue[] | undefined,
 ): Promise<readonly HealthNote[]> {
   try {
-    return await comparePolicies(api, version, inUse);
+    return await comparePolicies(api, version, listed);
   } catch (error) {
     if (!(error instanceof CliError) || error instanceof Interrupted) throw error;
     const advice = 'Try again, or omit this comparison with --skip policies.';
@@ -46,9 +46,9 @@ export async function findPolicyTies(
 async function comparePolicies(
   api: ManagementApi,
   version: string,
-  inUse: ReadonlySet<string>,
+  listed: readonly Queue[] | undefined,
 ): Promise<readonly HealthNote[]> {
-  const { rivals, idle } = await suspectsByVhost(api, inUse);
+  const { rivals, idle } = await suspectsByVhost(api, policiesOf(listed ?? []));
   if (rivals.size + idle.size === 0) return [];
   const unknown = new Set<Subject>();
   const visit = (vhost: string, target: PolicyTarget, has: { policy?: unknown; operator_policy?: unknown }) => {
@@ -67,7 +67,7 @@ async function comparePolicies(
       ties.set(key, tie);
     }
   };
-  for await (const queues of queueItems(api, undefined, ['type', 'policy', 'operator_policy']))
+  for await (const queues of listed ? [listed] : queueItems(api, undefined, ['type', 'policy', 'operator_policy']))
     for (const { vhost = '', name = '', type = '', ...has } of queues) visit(vhost, { name, queueType: type }, has);
   for await (const exchanges of exchangeItems(api, undefined, ['name', 'policy']))
     for (const { vhost = '', name = '', policy } of exchanges) visit(vhost, { name }, { policy });
@@ -80,10 +80,13 @@ async function comparePolicies(
   return [...notes, ...unused, ...(unknown.size === 0 ? [] : [unknownNote([...unknown])])];
 }
 
-/** Records the policies that a queue has. */
-export function markPolicies(inUse: Set<string>, { vhost, policy, operator_policy: operator }: Queue): void {
-  if (policy) inUse.add(policyKey('policies', vhost, policy));
-  if (operator) inUse.add(policyKey('operator-policies', vhost, operator));
+function policiesOf(queues: readonly Queue[]): ReadonlySet<string> {
+  const inUse = new Set<string>();
+  for (const { vhost, policy, operator_policy: operator } of queues) {
+    if (policy) inUse.add(policyKey('policies', vhost, policy));
+    if (operator) inUse.add(policyKey('operator-policies', vhost, operator));
+  }
+  return inUse;
 }
 
 const policyKey = (kind: PolicyKind, vhost = '', name = ''): string => `${kind}\0${vhost}\0${name}`;
@@ -92,8 +95,10 @@ const policyKey = (kind: PolicyKind, vhost = '', name = ''): string => `${kind}\
 async function suspectsByVhost(api: ManagementApi, inUse: ReadonlySet<string>) {
   const rivals = new Map<string, readonly Rivals[]>();
   const idle = new Map<string, Set<IdlePolicy>>();
-  for (const kind of ['policies', 'operator-policies'] as const) {
-    const byVhost = Map.groupBy(await listPolicies(api, undefined, kind), ({ vhost }) => vhost ?? '');
+  const kinds = ['policies', 'operator-policies'] as const;
+  const lists = await Promise.all(kinds.map(async (kind) => ({ kind, all: await listPolicies(api, undefined, kind) })));
+  for (const { kind, all } of lists) {
+    const byVhost = Map.groupBy(all, ({ vhost }) => vhost ?? '');
     for (const [vhost, policies] of byVhost) {
       if (sharePriority(policies))
         rivals.set(vhost, [...(rivals.get(vhost) ?? []), { kind, policies, ties: new Map() }]);

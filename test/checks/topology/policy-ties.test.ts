@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { findPolicyTies, markPolicies } from '../../../src/checks/topology/policy-ties.ts';
+import { findPolicyTies } from '../../../src/checks/topology/policy-ties.ts';
 import { NotPermitted } from '../../../src/errors.ts';
 import { noteJson } from '../../../src/health/report.ts';
 import { fakeApi, type Seen } from '../../commands/fakes.ts';
@@ -21,10 +21,13 @@ async function tiesOf(
     'GET queues': ['a1', 'b'].map((name) => ({ vhost: '/', name, type: 'classic', policy: applied })),
     'GET exchanges': ['', 'a2'].map((name) => ({ vhost: '/', name, policy: applied })),
   };
-  const inUse = new Set<string>();
-  for (const vhost of ['/', 'shop'])
-    for (const name of used) markPolicies(inUse, { vhost, policy: name, operator_policy: name });
-  return (await findPolicyTies(fakeApi(answers, seen), '4.2.5', inUse)).map(noteJson);
+  const listed = [
+    ...answers['GET queues'],
+    ...['/', 'shop'].flatMap((vhost) =>
+      used.map((policy) => ({ vhost, name: `uses-${policy}`, type: 'classic', policy, operator_policy: policy })),
+    ),
+  ];
+  return (await findPolicyTies(fakeApi(answers, seen), '4.2.5', listed)).map(noteJson);
 }
 
 it('names the policies and all their common objects once', async () => {
@@ -34,6 +37,13 @@ it('names the policies and all their common objects once', async () => {
       advice: expect.stringContaining('rabbitctl update_policy --priority 1 x'),
     },
   ]);
+});
+
+it('lists the queues itself if no check has', async () => {
+  const queues = [{ vhost: '/', name: 'a1', type: 'classic' }];
+  const answers = { 'GET policies': [policy('x'), policy('y')], 'GET queues': queues };
+  const api = fakeApi({ ...answers, 'GET operator-policies': [], 'GET exchanges': [] });
+  expect(await findPolicyTies(api, '4.2.5', undefined)).toMatchObject([{ objects: [{ name: 'a1' }] }]);
 });
 
 it('says which policy applies and what is lost, and prefers neither', async () => {
