@@ -1,7 +1,7 @@
 import { collectItems, type Items, mapBatches } from '../async/items.ts';
 import { NotOverHttp } from '../errors.ts';
 import { objectKey } from '../text/object-key.ts';
-import { type ManagementApi, path } from './management-api.ts';
+import { type ManagementApi, path, type RequestOptions } from './management-api.ts';
 import { isFound } from './refusals.ts';
 import { columnList, expectList, streamItems } from './shapes.ts';
 
@@ -75,15 +75,27 @@ export function closeClientConnection(
   api: ManagementApi,
   name: string,
   reason: string,
-  { throughStatistics = false } = {},
+  { throughStatistics = false, ...limit }: Limit & { readonly throughStatistics?: boolean } = {},
 ): Promise<boolean> {
   const query = throughStatistics ? {} : bypassStatistics;
-  return isFound(api.request('DELETE', path`connections/${name}`, { query, headers: { 'x-reason': reason } }));
+  const headers = { 'x-reason': reason };
+  return isFound(api.request('DELETE', path`connections/${name}`, { query, headers, ...limit }));
 }
 
+/** Whether the statistics have the connection. Unlike their list, this answer is never cached. */
+export const isInStatistics = (api: ManagementApi, name: string): Promise<boolean> =>
+  isFound(api.request('GET', path`connections/${name}`, { query: { columns: 'name' } }));
+
+type Limit = Pick<RequestOptions, 'deadline'>;
+
 /** Closes the connections of a user in all virtual hosts. `reason` must pass `checkCloseReason`. Needs 3.10.8. */
-export async function closeUserConnections(api: ManagementApi, user: string, reason: string): Promise<void> {
-  await api.request('DELETE', path`connections/username/${user}`, { headers: { 'x-reason': reason } });
+export async function closeUserConnections(
+  api: ManagementApi,
+  user: string,
+  reason: string,
+  limit: Limit = {},
+): Promise<void> {
+  await api.request('DELETE', path`connections/username/${user}`, { headers: { 'x-reason': reason }, ...limit });
 }
 
 /** Bypasses the statistics, which neither list nor find a connection during its first seconds. */

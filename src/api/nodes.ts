@@ -1,3 +1,4 @@
+import { NotPermitted } from '../errors.ts';
 import { type ManagementApi, path } from './management-api.ts';
 import { columnList, expectList, expectObject } from './shapes.ts';
 
@@ -53,6 +54,13 @@ export async function listNodes(api: ManagementApi, columns?: readonly string[])
   const query = { columns: columnList(columns), ...(onlyNames && { disable_stats: true }) };
   return expectList<ClusterNode>(api, await api.request('GET', path`nodes`, { query })).map(withoutPlaceholders);
 }
+
+/** Like `listNodes`, but empty for a user without the tag monitoring. */
+export const nodesIfPermitted = (api: ManagementApi, columns: readonly string[]): Promise<readonly ClusterNode[]> =>
+  listNodes(api, columns).catch((error: unknown) => {
+    if (error instanceof NotPermitted) return [];
+    throw error;
+  });
 
 /** A node that cannot measure something reports a word instead of the number: `disk_free_monitoring_disabled`. */
 const withoutPlaceholders = (row: ClusterNode): ClusterNode =>

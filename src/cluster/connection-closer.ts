@@ -1,13 +1,14 @@
 import { closeClientConnection, listClientConnections } from '../api/connections.ts';
 import { ApiUnavailable } from '../api/errors.ts';
 import type { ManagementApi } from '../api/management-api.ts';
-import { listedVersion, listNodes } from '../api/nodes.ts';
+import { listedVersion, nodesIfPermitted } from '../api/nodes.ts';
 import { hasStatisticsDisabled } from '../api/overview.ts';
 import { type Clock, systemClock } from '../async/clock.ts';
-import { CheckFailed, DataError, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
+import { CheckFailed, DataError, TimedOut, Unavailable } from '../errors.ts';
 import { commandToType } from '../text/advice.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import type { Cluster, Node } from './cluster.ts';
+import { StaleConnections } from './stale-connections.ts';
 
 export interface CloserOptions {
   /** The version of the node that answers. */
@@ -16,6 +17,10 @@ export interface CloserOptions {
   readonly explanation: string;
   readonly signal?: AbortSignal;
   readonly clock?: Clock;
+  /** How long one connection may take, in ms, instead of the usual limits. */
+  readonly limit?: { readonly deadline?: number };
+  /** What the caller has already learned about the listed connections. */
+  readonly stale?: StaleConnections;
 }
 
 const pollMs = 500;
@@ -31,7 +36,14 @@ export function connectionCloser(
   options: CloserOptions,
 ): (name: string) => Promise<boolean> {
   const { api } = cluster;
-  const { rabbitmq, explanation, signal, clock = systemClock } = options;
+  const {
+    rabbitmq,
+    explanation,
+    signal,
+    clock = systemClock,
+    limit,
+    stale = new StaleConnections(cluster, clock),
+  } = options;
   const nodesByConnection = sharedListing(api, clock);
   let throughStatistics = !hasFeature(rabbitmq, 'connection_lookup_across_nodes');
   let upgraded: Promise<readonly string[]> | undefined;
@@ -48,7 +60,7 @@ export function connectionCloser(
   const closeIfListed = async (name: string): Promise<boolean> => {
     const home = await upgradedHome(name);
     try {
-      return await closeClientConnection(home?.api ?? api, name, explanation, { throughStatistics: true });
+      return await closeClientConnection(home?.api ?? api, name, explanation, { throughStatistics: true, ...limit });
     } catch (cause) {
       if (home === undefined || !(cause instanceof Unavailable) || cause.reached) throw cause;
       // Unavailable would fall back to the node tool of 3.13.
@@ -60,9 +72,10 @@ export function connectionCloser(
   };
 
   const closeThroughStatistics = async (name: string): Promise<boolean> => {
-    const deadline = clock.now() + statisticsWaitMs;
+    const deadline = clock.now() + (limit?.deadline ?? statisticsWaitMs);
     while (!(await closeIfListed(name))) {
-      if (!(await nodesByConnection()).has(name)) return false;
+      const node = (await nodesByConnection()).get(name);
+      if (node === undefined || (await stale.without([{ name, node }])).length === 0) return false;
       if (clock.now() >= deadline)
         throw new TimedOut(`connection "${name}" is still open: the statistics do not list it`, { hint: byPidHint() });
       await clock.sleep(pollMs, signal);
@@ -72,7 +85,7 @@ export function connectionCloser(
 
   return async (name) => {
     try {
-      if (!throughStatistics) return await closeClientConnection(api, name, explanation);
+      if (!throughStatistics) return await closeClientConnection(api, name, explanation, limit);
     } catch (error) {
       if (!isCrash(error)) throw error;
       // During an upgrade, the lookup still fails on the older members.
@@ -90,10 +103,7 @@ export function connectionCloser(
 
 /** A user without the tag monitoring may close its own connections, but cannot list the nodes. */
 async function listUpgradedNodes(api: ManagementApi): Promise<readonly string[]> {
-  const nodes = await listNodes(api, ['name', 'running', 'applications']).catch((error: unknown) => {
-    if (error instanceof NotPermitted) return [];
-    throw error;
-  });
+  const nodes = await nodesIfPermitted(api, ['name', 'running', 'applications']);
   const hasStatistics = nodes.some(listedVersion);
   return nodes.flatMap((node) => {
     const version = listedVersion(node);
@@ -108,7 +118,7 @@ const byPidHint = (): string =>
 
 const isCrash = (error: unknown): boolean => error instanceof ApiUnavailable && error.why === 'server';
 
-type NodesByConnection = ReadonlyMap<string | undefined, string | undefined>;
+type NodesByConnection = ReadonlyMap<string | undefined, string>;
 
 /** Lists the open connections at most once per poll, however many connections wait. */
 function sharedListing(api: ManagementApi, clock: Clock): () => Promise<NodesByConnection> {
@@ -118,7 +128,7 @@ function sharedListing(api: ManagementApi, clock: Clock): () => Promise<NodesByC
     if (names !== undefined && clock.now() < expires) return names;
     expires = Number.POSITIVE_INFINITY;
     names = listClientConnections(api)
-      .then((connections) => new Map(connections.map(({ name, node }) => [name, node])))
+      .then((connections) => new Map(connections.map(({ name, node = '' }) => [name, node])))
       .finally(() => {
         expires = clock.now() + pollMs;
       });

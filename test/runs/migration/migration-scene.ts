@@ -48,7 +48,7 @@ export function lockedOut(counts: Record<string, number | undefined>, changes: P
   }
   let now = 0;
   const engine = {
-    cluster: { api: { request, items }, members: async () => [] },
+    cluster: { api: { request, items }, members: async () => [], named: async () => [] },
     clock: { now: () => now, sleep: async (ms: number) => (now += ms) },
     signal: new AbortController().signal,
     lock: { check: async () => {}, announce: async () => {} },
