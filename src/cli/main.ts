@@ -156,10 +156,8 @@ export async function start(config: Config, loadAllCode?: () => void): Promise<v
   process.exitCode = await main(words, config, loadAllCode ? overrideProcess(proc, { loadAllCode }) : proc);
   // Printing a result reports a full disk itself; printing help does not.
   const error = await outputError();
-  if (error !== undefined && process.exitCode === 0) {
-    const { reportFailure } = await import('./printing/failure.ts');
+  if (error !== undefined && process.exitCode === 0)
     process.exitCode = await reportFailure(fileError(error, 'the output', 'write'), undefined, proc, words);
-  }
   closeStdin();
   process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
   if (words[0] === '__complete') endCompletion();

@@ -55,6 +55,18 @@ describe.skipIf(process.env.RABBITCTL_BIN)('the chunks of the npm package', () =
     expect(run).toMatchObject({ code: 0, stderr: '', stdout: `${count}\n` });
   });
 
+  it('a short command opens few files, and leaves the slow parts of Node alone', async () => {
+    const { url } = await broker({ 'GET users': [] });
+    const report = join(temporaryDirectory(), 'report.cjs');
+    const loaded = 'JSON.stringify({ files: Object.keys(require.cache).length, builtIn: process.moduleLoadList })';
+    writeFileSync(report, `process.on('exit', () => console.log(${loaded}));`);
+    const argv = ['--url', url, '--api-only', '--silent', 'list_users'];
+    const run = await runTool(join(built, 'bin/run.js'), argv, { NODE_OPTIONS: `--require ${report}` });
+    const { files, builtIn } = JSON.parse(run.stdout) as { files: number; builtIn: string[] };
+    expect(files).toBeLessThan(25);
+    expect(builtIn.filter((name) => /^NativeModule (http2|crypto|tls|readline|perf_hooks)$/.test(name))).toEqual([]);
+  });
+
   /** Runs the line in a new installation, and changes that when the command has started. */
   async function runThrough(change: (installed: string) => void, line: string): Promise<Ended> {
     const { url } = await broker({

@@ -32,7 +32,7 @@ export function runsLong({ command, input }: Pick<Invocation, 'command' | 'input
 
 /** A thread is not worth its start for a short command. But a regular expression can take hours on one name. */
 export const watchdogDelay = ({ input: { flags } }: Pick<Invocation, 'input'>): number =>
-  (flags.filter ?? flags.pattern) === undefined ? 200 : 0;
+  [flags.filter ?? [], flags.pattern ?? []].flat().length === 0 ? 200 : 0;
 
 /** Resolves like `work`. Throws Interrupted and abandons it, if it outlasts the signal by more than the grace. */
 export function abandonAfterSignal<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {

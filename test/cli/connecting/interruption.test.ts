@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { abandonAfterSignal, onlyReads } from '../../../src/cli/connecting/interruption.ts';
+import { abandonAfterSignal, onlyReads, watchdogDelay } from '../../../src/cli/connecting/interruption.ts';
 import type { CommandClass } from '../../../src/cli/declaration/command.ts';
 import { parseInput } from '../../../src/cli/parsing/parse.ts';
 import { Interrupted } from '../../../src/errors.ts';
@@ -98,6 +98,15 @@ it.each([
 ])('%s %j only reads: %s', async (name, argv, expected) => {
   const command = await table.load(name);
   expect(onlyReads({ command, input: await parseInput(command, name, argv) })).toBe(expected);
+});
+
+it.each([
+  ['list_users', 200],
+  ['list_users --filter user~a', 0],
+  ['await-queue --pattern a --empty', 0],
+])('%s starts the thread of the watchdog after %i ms', async (line, delay) => {
+  const [name = '', ...argv] = line.split(' ');
+  expect(watchdogDelay({ input: await parseInput(await table.load(name), name, argv) })).toBe(delay);
 });
 
 describe.skipIf(process.platform === 'win32')('the process', () => {
