@@ -1,5 +1,5 @@
-// npm run bench:large: `health` on 100,000 queues of a stub, and `diff-definitions` of two files of 44 MB. It needs no
-// hosts. `-- --baseline FILE` names bin/run.js of an earlier build, and `--rounds N` sets the rounds.
+// npm run bench:large: a list and `health` on 100,000 queues of a stub, and `diff-definitions` of two files of 44 MB.
+// It needs no hosts. `-- --baseline FILE` names bin/run.js of an earlier build, and `--rounds N` sets the rounds.
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -7,19 +7,29 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { root } from '../surface/source-imports.ts';
+import { quoteWords } from '../../src/text/quote.ts';
+import { program, programArgv } from '../helpers/program.ts';
 import { here } from './measure.ts';
 import { sideBySide } from './side-by-side.ts';
-import { tableOf } from './table.ts';
 
 const { values } = parseArgs({ options: { baseline: { type: 'string' }, rounds: { type: 'string', default: '3' } } });
 const home = mkdtempSync(join(tmpdir(), 'rabbitctl-bench-'));
 const server = await serveCluster();
 try {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  await measure('`health`, 100,000 queues', '--url', url, '--api-only', 'health');
+  const list = ['--url', url, '--api-only', 'list_queues', 'name', 'messages'];
+  await measure('`list_queues`, 100,000 queues', 'eval "$0"', ...list);
+  await measure('the same on a terminal', 'script -qec "stty rows 40 cols 100; exec $0" /dev/null', ...list);
+  const finds = 'eval "$0"; [ $? = 1 ]';
+  await measure('`health`, 100,000 queues', finds, '--url', url, '--api-only', 'health');
   const compare = (name: string, ttlOf: (at: number) => number, before = (_: number) => 1) =>
-    measure(`\`diff-definitions\`, ${name}`, 'diff-definitions', saveQueues('a', before), saveQueues('b', ttlOf));
+    measure(
+      `\`diff-definitions\`, ${name}`,
+      finds,
+      'diff-definitions',
+      saveQueues('a', before),
+      saveQueues('b', ttlOf),
+    );
   await compare('all queues changed in the same way', () => 2);
   await compare('one queue in a thousand changed', (at) => (at % 1000 === 0 ? 2 : 1));
   await compare(
@@ -32,13 +42,15 @@ try {
   rmSync(home, { recursive: true, force: true });
 }
 
-/** Both commands exit with 1 if they find something. */
-async function measure(name: string, ...words: string[]): Promise<void> {
-  const of = (program: string) =>
-    here(['sh', '-c', '"$@"; [ $? = 1 ]', 'sh', process.execPath, program, ...words], { HOME: home }, 600);
-  const candidates = { npm: of(`${root}/bin/run.js`), ...(values.baseline && { baseline: of(values.baseline) }) };
-  const measured = await sideBySide({ name, candidates, rounds: Number(values.rounds), warmUp: false });
-  process.stdout.write(`${tableOf(measured)}\n`);
+/** `shell` runs the command, which is in `$0`. */
+async function measure(name: string, shell: string, ...words: string[]): Promise<void> {
+  const of = (build: string) =>
+    here(['sh', '-c', shell, quoteWords(programArgv(words, build))], { HOME: home, TERM: 'xterm' }, 600);
+  const candidates = { ours: of(program), ...(values.baseline && { baseline: of(values.baseline) }) };
+  for (const [build, run] of Object.entries(await sideBySide(candidates, { rounds: Number(values.rounds) })))
+    process.stdout.write(
+      `${name}, ${build}: ${Math.round(run.processor)} ms of processor time, ${Math.round(run.peak)} MiB\n`,
+    );
 }
 
 function saveQueues(name: string, ttlOf: (at: number) => number): string {

@@ -1,93 +1,105 @@
-// npm run bench: compares the npm release and the executable with rabbitmqctl and rabbitmqadmin v2 on three Debian
-// forky hosts, and prints tables of medians and ratios. It has the same requirements as `npm test`.
-// `-- --queues 10,10000 --connections 10 --rows REGEXP` runs a subset, and `--rounds N` sets the rounds of every row.
-// `-- --goals` measures only the rows that have a speed goal.
-// `-- --scale` measures only the operations on many objects; `--size 0.1` takes a tenth of the objects, and
-// `--baseline FILE` names bin/run.js of an earlier build.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// npm run bench: times every family of commands beside its peers, on three hosts. CONTRIBUTING.md has the options.
 import { parseArgs } from 'node:util';
-import { run } from '../lab/child-process.ts';
+import { quoteWords } from '../../src/text/quote.ts';
+import { program } from '../helpers/program.ts';
 import { findLab, upLab } from '../lab/lab.ts';
-import { until } from '../lab/until.ts';
-import { root } from '../surface/source-imports.ts';
-import { openConnections } from './connections.ts';
-import { floorOf } from './floor.ts';
-import { hasGoal, tableOfGoals } from './goals.ts';
-import { longTableRow, serveQueues } from './long-table.ts';
-import { prepareHost } from './measure.ts';
-import { Programs } from './programs.ts';
-import { fillWithQueues, withReplicatedQueues } from './queues.ts';
-import { fixedRows, restartRow, rowsWithConnections, rowsWithQueues } from './rows.ts';
-import { measureScale } from './scale/measure-scale.ts';
-import { type Measured, type Row, sideBySide } from './side-by-side.ts';
-import { machine, tableOf } from './table.ts';
+import { type Cost, Desk, rabbitmqadmin, type Shell } from './desk.ts';
+import { fill, openClients } from './fill.ts';
+import { type Line, linesFor, restartLine, startUp } from './lines.ts';
+import { succeeded } from './measure.ts';
+import { shapeOf } from './shapes.ts';
+import { sideBySide } from './side-by-side.ts';
+import { head, type Measured, machine, nameOf, rowOf, stopped, tableOf } from './table.ts';
 
 const { values } = parseArgs({
   options: {
-    queues: { type: 'string', default: '10,10000,100000' },
-    connections: { type: 'string', default: '10,1000' },
-    rows: { type: 'string', default: '' },
-    rounds: { type: 'string' },
-    goals: { type: 'boolean', default: false },
-    scale: { type: 'boolean', default: false },
-    size: { type: 'string', default: '1' },
+    cluster: { type: 'string', multiple: true, default: ['small', 'large'] },
+    away: { type: 'string', multiple: true, default: ['0', '80'] },
+    lines: { type: 'string', default: '' },
     baseline: { type: 'string' },
+    rounds: { type: 'string', default: '5' },
+    seconds: { type: 'string', default: '2' },
+    limit: { type: 'string', default: '20' },
+    suite: { type: 'string', default: 'forky' },
     prefix: { type: 'string', default: 'bench' },
   },
 });
+const count = (text: string) => {
+  if (!/^\d+(\.\d+)?$/.test(text)) throw new Error(`${text} is not a number`);
+  return Number(text);
+};
+const [rounds, seconds, limit] = [count(values.rounds), count(values.seconds), count(values.limit)];
+const roundTrips = values.away.map(count);
+const shapes = values.cluster.map((cluster) => ({ cluster, shape: shapeOf(cluster) }));
+const isWanted = (line: Line) => new RegExp(values.lines).test(nameOf(line));
+if (!shapes.some(({ shape }) => [...linesFor(shape), restartLine()].some(isWanted)))
+  throw new Error(`no line matches ${values.lines}`);
+const nearby = { roundTrip: 0, limit: 600 };
+const all: Measured[] = [];
 
-const measured: Measured[] = [];
-await run(['npm', '--prefix', root, 'run', 'build']);
-if (!values.scale) await measureCommands();
-if (values.scale || !values.goals) await measureScale(values);
-
-async function measureCommands(): Promise<void> {
-  await run(['npm', '--prefix', root, 'run', 'build:standalone', '--', 'x64']);
-  const home = mkdtempSync(join(tmpdir(), 'rabbitctl-bench-'));
-  const found = findLab(values.prefix);
-  const lab = found ?? (await upLab({ suite: 'forky', hosts: 3, prefix: values.prefix, tls: false }));
-  try {
-    if (found === undefined) await lab.formCluster();
-    for (const host of lab.hosts) await prepareHost(host);
-    const programs = new Programs(lab, home);
-    process.stdout.write(`${machine(lab)}\n\n`);
-    const [first, ...more] = values.queues.split(',').map(Number);
-    await fillWithQueues(lab, first ?? 10);
-    await measure(fixedRows(programs, lab, await floorOf(lab, home)));
-    const server = await serveQueues();
-    await measure([longTableRow(programs, server.url)]).finally(server.close);
-    const plan = programs.ours('rolling-restart', 'plan').npm;
-    const restart = restartRow(programs, lab, () => until('a plan without blockers', plan, { every: 1000 }));
-    if (wanted([restart]).length > 0) await withReplicatedQueues(lab, () => measure([restart]));
-    for (const connections of values.connections.split(',').map(Number)) {
-      const rows = wanted(rowsWithConnections(programs, connections));
-      if (rows.length === 0) continue;
-      const end = await openConnections(lab, connections);
-      await measure(rows).finally(end);
+const found = findLab(values.prefix);
+const lab = found ?? (await upLab({ suite: values.suite, hosts: 3, prefix: values.prefix }));
+try {
+  using desk = new Desk(lab);
+  await desk.connect();
+  process.stdout.write(`${machine(lab)}\n`);
+  for (const { cluster, shape } of shapes) {
+    process.stdout.write(`\nCluster ${cluster}: ${JSON.stringify(shape)}\n`);
+    await fill(lab, shape);
+    const shells = {
+      ours: desk.shellWith('ours', program),
+      ...(values.baseline && { baseline: desk.shellWith('baseline', values.baseline) }),
+    };
+    {
+      await using _ = await openClients(lab, shape);
+      await measureLines(cluster, linesFor(shape), shells);
     }
-    for (const queues of [first ?? 10, ...more]) {
-      const rows = wanted(rowsWithQueues(programs, queues));
-      if (rows.length === 0) continue;
-      await fillWithQueues(lab, queues);
-      await measure(rows);
-    }
-    process.stdout.write(tableOfGoals(measured));
-  } finally {
-    rmSync(home, { recursive: true, force: true });
-    if (found === undefined) await lab.down();
+    if (cluster.startsWith('small')) await measureLines(cluster, [restartLine()], shells);
   }
+} finally {
+  process.stdout.write(`\nThe worst line first:\n\n${tableOf(all)}`);
+  if (found === undefined) await lab.down();
 }
 
-function wanted(rows: readonly Row[]): readonly Row[] {
-  return rows.filter(({ name }) => new RegExp(values.rows).test(name) && (!values.goals || hasGoal(name)));
+type Shells = { readonly ours: Shell; readonly baseline?: Shell };
+
+/** Prints each result at once, to stderr. */
+async function measureLines(cluster: string, lines: readonly Line[], shells: Shells): Promise<void> {
+  if (!lines.some(isWanted)) return;
+  const starts = Object.entries(shells).map(([name, shell]) => [
+    name,
+    async () => succeeded([startUp], await shell(startUp, nearby)),
+  ]);
+  const start = Number((await sideBySide(Object.fromEntries(starts), { rounds: 5 })).ours?.wall);
+  process.stdout.write(`start-up: ${Math.round(start)} ms\n`);
+  process.stderr.write(head);
+  for (const line of lines.filter(isWanted))
+    for (const roundTrip of roundTrips.filter((ms) => ms === 0 || !line.isOnlyNearby)) {
+      const runs = (await sideBySide(candidatesOf(line, roundTrip, shells), { rounds, seconds })) as Measured['runs'];
+      const measured = { line, cluster, roundTrip, startUp: start, runs };
+      all.push(measured);
+      process.stderr.write(rowOf(measured, all));
+      for (const [name, { code, stderr }] of Object.entries(runs)) {
+        if (code === 0 || code === stopped) continue;
+        process.stderr.write(`${name} ended with ${code}: ${stderr.slice(-600).trim()}\n`);
+        if (name !== 'baseline') process.exitCode = 1;
+      }
+    }
 }
 
-async function measure(rows: readonly Row[]): Promise<void> {
-  for (const row of wanted(rows)) {
-    const result = await sideBySide(values.rounds === undefined ? row : { ...row, rounds: Number(values.rounds) });
-    measured.push(result);
-    process.stdout.write(`${tableOf(result)}\n`);
-  }
+function candidatesOf(line: Line, roundTrip: number, shells: Shells): Record<string, () => Promise<Cost>> {
+  const candidate = (shell: Shell, text: string, findings?: number) => async () => {
+    if (line.before) succeeded([line.before], await shell(line.before, nearby));
+    const cost = await shell(text, { roundTrip, limit: line.isRun ? nearby.limit : limit });
+    return cost.code === findings ? { ...cost, code: 0 } : cost;
+  };
+  const { ours, tool, bare, admin, isOnTerminal } = line;
+  const typed = isOnTerminal
+    ? quoteWords(['script', '-qec', `stty rows 40 cols 120; exec ${ours}`, '/dev/null'])
+    : ours;
+  const peers = { tool, bare, admin: rabbitmqadmin && admin && `rabbitmqadmin ${admin}` };
+  return Object.fromEntries([
+    ...Object.entries(shells).map(([name, shell]) => [name, candidate(shell, typed, line.findings)]),
+    ...Object.entries(peers).flatMap(([name, text]) => (text ? [[name, candidate(shells.ours, text)]] : [])),
+  ]);
 }

@@ -7,7 +7,7 @@ import { connect } from 'amqplib';
 import { Operator } from '../hosts/operator.ts';
 import { findLab, upLab } from '../lab/lab.ts';
 import { offerLaterRelease, planTrial } from '../upgrade-hosts/trial-node.ts';
-import { fillWithQueues } from './queues.ts';
+import { define, queueOf } from './fill.ts';
 
 const { values } = parseArgs({
   options: {
@@ -36,7 +36,8 @@ try {
   }
   const median = shares.toSorted((one, other) => one - other)[(shares.length - 1) >> 1];
   if (median !== undefined) print(`publishing keeps ${median.toFixed(0)} % (at least 90 %: ${goal(median >= 90)})`);
-  await fillWithQueues(lab, Number(values.queues));
+  const queues = Array.from({ length: Number(values.queues) }, (_, at) => queueOf('/', `bench-${at}`));
+  await define(lab, 'queues', queues);
   print(`plan --trial, ${values.queues} queues: ${(await timeTrial(later)).toFixed(1)} s`);
 } finally {
   operator.leave();
