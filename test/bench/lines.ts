@@ -67,7 +67,8 @@ export const linesFor = (shape: Shape): readonly Line[] =>
   [startLines, readLines, writeLines, definitionLines, reportLines, planLines, messageLines].flatMap((of) => of(shape));
 
 function startLines(): Line[] {
-  const before = 'rm -rf .cache/rabbitctl/names';
+  // An earlier TAB may still be filling the cache in the background.
+  const before = 'sleep 1; rm -rf .cache/rabbitctl/names';
   const offline = (words: string) => own(words, 'node -e 0', { isOnlyNearby: true });
   return [
     ...['--version', 'help list_queues', '__complete fish =list_'].map(offline),
