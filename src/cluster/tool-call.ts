@@ -1,6 +1,6 @@
 import { hostOf } from '../config/addresses.ts';
 import type { PassThroughResult } from '../format/result.ts';
-import { evalOwn } from '../machines/broker/own-eval.ts';
+import { evalOwn, readWithoutTool } from '../machines/broker/own-eval.ts';
 import { passTool, runTool, type ToolOptions, toolJson } from '../machines/broker/rabbitmqctl.ts';
 import type { ExecOptions, Host, Output } from '../ssh/host.ts';
 import { CommandLimits } from '../ssh/limits.ts';
@@ -27,6 +27,16 @@ export async function callTool(
   const isPlainCall = Object.keys(options).every((key) => key === 'deadline' || key === 'signal');
   if (!isEval || !isPlainCall || host !== node.host) return run(words, withSudo(node, options));
   return evalOwn(node, expression, withSudo(node, options), (text, limits) => run(['eval', text], limits));
+}
+
+/** Like an `eval` of `callTool` that only reads, but returns undefined instead of starting the node tool. */
+export async function callWithoutVm(
+  node: ToolTarget,
+  expression: string,
+  options: Pick<ExecOptions, 'signal' | 'deadline'>,
+): Promise<Output | undefined> {
+  const host = await hostFor(node, 'rabbitmqctl', ['eval'], options);
+  return host === node.host ? readWithoutTool(node, expression, withSudo(node, options)) : undefined;
 }
 
 /** Returns the tool's JSON answer, for discovery. Without a name, asks about the machine's default node. Throws like `toolJson`. */

@@ -2,6 +2,7 @@ import { channelItems, inVhost } from '../api/connections.ts';
 import { mapBatches, prefetchFirstBatch } from '../async/items.ts';
 import { type Banner, ListCommand, type Needs } from '../cli/base-command.ts';
 import { columnsOf, narrowingVhost } from '../cli/flags/input.ts';
+import type { Node } from '../cluster/cluster.ts';
 import { ownItems } from '../cluster/visibility.ts';
 import type { Result } from '../format/result.ts';
 import { channelColumns, defaultChannelColumns, ownChannelColumns } from '../lists/columns/clients.ts';
@@ -42,5 +43,12 @@ export default class ListChannels extends ListCommand<typeof ListChannels> {
       const own = ownItems(this.context, 'channels', prefetchFirstBatch(wanted));
       return checkingReports(this.context, 'channels', this.flags.vhost, own);
     });
+  }
+
+  override async askDirectly(node: Node): Promise<Result | undefined> {
+    const columns = [...new Set(this.args.columns)];
+    // The node tool knows whether its version has such a column.
+    if (columns.some((column) => channelColumns[column]?.since !== undefined)) return undefined;
+    return (await import('../lists/clients-on-node.ts')).channelsOnNode(this.context, node, columns);
   }
 }

@@ -8,6 +8,7 @@ import { columnsOf, vhost } from '../cli/flags/input.ts';
 import { allVhosts } from '../cli/flags/scripts.ts';
 import { groupShards } from '../cli/flags/topology.ts';
 import { invokedTool } from '../cli/process/program.ts';
+import type { Node } from '../cluster/cluster.ts';
 import { ownItems } from '../cluster/visibility.ts';
 import { NotOverHttp } from '../errors.ts';
 import type { Result } from '../format/result.ts';
@@ -45,8 +46,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   async run(): Promise<Result> {
     const { cluster, settings, args, flags } = this.context;
     rejectGroupingFormatter('consumers', flags.formatter, settings);
-    // rabbitmqctl prints the columns in a fixed order, regardless of the order requested.
-    const names = Object.keys(allColumns).filter((name) => args.columns.includes(name));
+    const names = inFixedOrder(args.columns);
     return rowsOverHttp(this.context, allColumns, names, async (fields) => {
       const { api } = cluster;
       const own = ownItems(
@@ -59,6 +59,14 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
       const consumers = names.includes('connection_name') ? await withClientProperties(api, whole) : whole;
       return flags['group-shards'] ? withShardsGrouped(api, flags.vhost, consumers, groupConsumers) : consumers;
     });
+  }
+
+  override async askDirectly(node: Node): Promise<Result | undefined> {
+    const { allConsumersOnNode, consumersOnNode } = await import('../lists/clients-on-node.ts');
+    const { context, args, flags } = this;
+    return flags['all-vhosts']
+      ? allConsumersOnNode(context, node, inFixedOrder(args.columns))
+      : consumersOnNode(context, node, inFixedOrder(args.columns), flags.vhost);
   }
 
   /** Throws NotOverHttp if a queue without a row has a consumer, which only the node tool can list yet. */
@@ -76,6 +84,10 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
     yield consumers;
   }
 }
+
+/** rabbitmqctl ignores the order of the request. */
+const inFixedOrder = (columns: readonly string[]): readonly string[] =>
+  Object.keys(allColumns).filter((name) => columns.includes(name));
 
 /** Only the list of connections has the names that applications give them. */
 async function withClientProperties(api: ManagementApi, consumers: Items<Consumer>): Promise<Items<Consumer>> {

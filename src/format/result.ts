@@ -81,5 +81,12 @@ export const unknownCell = new Atom('unknown');
 
 /** No output, even in JSON, like rabbitmqctl for a plugin command without a result. */
 export const noOutput: Result = { kind: 'bytes', chunks: (async function* () {})() };
+/** Text that no formatter changes. */
+export const rawText = (text: string): Result => ({
+  kind: 'bytes',
+  chunks: (async function* () {
+    yield Buffer.from(text);
+  })(),
+});
 export const nothing: Result = { kind: 'nothing' };
 export const value = (term: Term): Result => ({ kind: 'value', value: term });

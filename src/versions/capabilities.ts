@@ -70,6 +70,12 @@ export const features = {
   controls_escaped_in_csv: { until: '3.8.23' },
   // formatters/json.ex `convert_erlang_strings`: a list of characters becomes text instead of numbers.
   charlists_are_text_in_json: { since: '4.1.2' },
+  // formatters/json.ex: a pid is printed as "Pid(#PID<…>)".
+  wrapped_pids_in_json: { since: '4.1.2' },
+  // core/json.ex: json_stream encodes like json, and a list of pairs with text keys becomes an object.
+  one_json_encoder: { since: '4.2.6' },
+  // rabbitctl prints `status`, `list_consumers` and `list_channels` like the node tools of these versions.
+  reproduced_tool_output: { since: '3.12.0' },
   // AddUaaKeyCommand (rabbitmq_auth_backend_oauth2): the banner says "UAA" until add_signing_key came.
   signing_key_of_oauth: { since: '3.13.0' },
   // check_certificate_expiration_command.ex: the banner mentions all certificates.

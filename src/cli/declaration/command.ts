@@ -146,6 +146,7 @@ export interface CommandInstance {
   validate(): void;
   banner?(): Banner | Promise<Banner>;
   fallback(): Result;
+  askDirectly?(node: Node): Promise<Result | undefined>;
   /** Reports what the successful answer of this node's tool lacks. It is not called under a node tool's name. */
   checkToolAnswer?(node: Node): Promise<void>;
   sideEffects?(httpError?: unknown): Promise<readonly Loss[]>;

@@ -76,6 +76,8 @@ async function byAnyTool(instance: CommandInstance, invocation: Invocation, http
 }
 
 async function byTool(instance: CommandInstance, invocation: Invocation, node: Node): Promise<Rows> {
+  const direct = invocation.cluster.retry ? undefined : await instance.askDirectly?.(node);
+  if (direct?.kind === 'rows') return joined([['', { ...direct, rows: direct.rows as readonly Row[] }]]);
   const { outputFormat, note } = instance.context;
   // --output converts terms, which keep their types. Only the table names the node in a pid; CSV fails on pids in 4.3.
   const format =

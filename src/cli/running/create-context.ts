@@ -23,8 +23,8 @@ export interface SharedState {
   secret?: string;
   /** Shared so that the user is prompted only once for all nodes. */
   secretRead?: Promise<string>;
-  /** The node whose tool last ran to its end, and the start of its stdout. */
-  toolAnswer?: { readonly node: Node; readonly start: string };
+  /** The node whose tool last ran to its end, and the start of its stdout. An answer of `askDirectly` has no `start`. */
+  toolAnswer?: { readonly node: Node; readonly start?: string };
 }
 
 /** `node` is the command's target; `selection` is the node whose tool answers. */

@@ -17,7 +17,8 @@ export async function reportMissingVhost(
   { input, cluster, gaps }: Invocation,
   tool: SharedState['toolAnswer'],
 ): Promise<void> {
-  if (tool !== undefined && hasRows(tool.start)) return;
+  // `askDirectly` answers only for a virtual host that exists.
+  if (tool !== undefined && (tool.start === undefined || hasRows(tool.start))) return;
   const vhost = String(input.flags.vhost);
   const names = tool ? await vhostsOnNode(tool.node) : await visibleVhosts(cluster.api);
   if (names.includes(vhost)) return;

@@ -1,7 +1,7 @@
 import { mapBatches } from '../../async/items.ts';
 import type { Node } from '../../cluster/cluster.ts';
 import { isTemporary } from '../../cluster/retry.ts';
-import { toolNotice } from '../../cluster/tool-notice.ts';
+import { directNotice, toolNotice } from '../../cluster/tool-notice.ts';
 import { CliError, NotOverHttp, TimedOut, Unavailable } from '../../errors.ts';
 import { outlet } from '../../format/outlet.ts';
 import type { Result } from '../../format/result.ts';
@@ -163,7 +163,6 @@ export class Run {
   }
 
   async #runOnNode(node: Node, reasons: Set<string>): Promise<Result> {
-    const { command, terminal } = this.#invocation;
     const instance = this.#instance(node);
     await this.#passLossGate(instance);
     try {
@@ -173,9 +172,21 @@ export class Run {
       if (reason === undefined) throw await withOldVersionHint(error, node);
       rejectListOptions(this.#listOptions, reason);
       await this.#refuseLentRights(error);
-      if (!reasons.has(reason)) terminal.note(toolNotice(command.tool, reason));
-      reasons.add(reason);
-      return instance.fallback();
+      return (await this.#askDirectly(instance, node, reason, reasons)) ?? instance.fallback();
+    }
+  }
+
+  /** The first step of a fallback. Says who answers and why, unless the reason is among the `noted` ones. */
+  async #askDirectly(instance: CommandInstance, node: Node, reason: string, noted: Set<string>) {
+    const { command, cluster, terminal } = this.#invocation;
+    let result: Result | undefined;
+    try {
+      // Only the calls of the node tool are repeated.
+      if (cluster.retry === undefined) result = await instance.askDirectly?.(node);
+      return result;
+    } finally {
+      if (!noted.has(reason)) terminal.note(result ? directNotice(reason) : toolNotice(command.tool, reason));
+      noted.add(reason);
     }
   }
 
@@ -271,15 +282,21 @@ export class Run {
     rejectListOptions(this.#listOptions, reason);
     await this.#refuseLentRights(httpError);
     gaps.forgetHidden();
-    terminal.note(toolNotice(command.tool, reason));
+    const noted = new Set<string>();
     const first = node ?? (await (httpError instanceof NotOverHttp ? this.#wellMember() : cluster.answering()));
     const others = node === undefined && !settings.nodeGiven ? cluster.nodes : [];
     const candidates = [...new Set([first, ...others.filter((other) => !cluster.isCutOff?.(other))])];
     const failures: NodeToolFailure[] = [];
     for (const [index, candidate] of candidates.entries()) {
-      const answer = this.#instance(node, candidate).fallback();
+      const instance = this.#instance(node, candidate);
+      const answer = instance.fallback();
       const next = candidates[index + 1];
       try {
+        const direct = await this.#askDirectly(instance, candidate, reason, noted);
+        if (direct !== undefined) {
+          this.#shared.toolAnswer = { node: candidate };
+          return await this.#print(direct, instance);
+        }
         return await plan.print(
           next && answer.kind === 'passed'
             ? throwIfNodeDown(answer, candidate.name, command.repeatable === true)

@@ -1,4 +1,4 @@
-import { Atom, Dictionary, Float, ImproperList, isProperties, type Term, Tuple } from './term.ts';
+import { Atom, Dictionary, Float, ImproperList, isProperties, Opaque, type Term, Tuple } from './term.ts';
 
 /**
  * Encodes a term like Erlang's `term_to_binary` (external term format, version 131). Throws TypeError for unsupported
@@ -86,7 +86,7 @@ function encodeHeader(tag: number, width: 1 | 2 | 4, size: number): Buffer {
 
 /**
  * Decodes the output of `term_to_binary`. Throws RangeError for invalid or unsupported input, including compressed
- * terms and pids.
+ * terms. A pid gets the form of the node tools' tables: `<rabbit@mq1.1798181143.948.0>`.
  */
 export function decodeTerm(bytes: Uint8Array): Term {
   const reader = new ByteReader(Buffer.from(bytes));
@@ -120,6 +120,10 @@ function decode(reader: ByteReader): Term {
   switch (tag) {
     case 70:
       return new Float(reader.take(8).readDoubleBE());
+    case 88: {
+      const [node, id, serial] = [decode(reader) as Atom, reader.unsigned(4), reader.unsigned(4)];
+      return new Opaque(`<${node.name}.${reader.unsigned(4)}.${id}.${serial}>`);
+    }
     case 97:
       return reader.unsigned(1);
     case 98:

@@ -17,7 +17,7 @@ export async function evalOwn(
   options: CallOptions,
   viaTool: ViaTool,
 ): Promise<Output> {
-  if (needsTool.has(host) || host.container !== undefined) return viaTool(expression, options);
+  if (!mayUseErlCall(host)) return viaTool(expression, options);
   const began = performance.now();
   const answer = await erlCall(host, name, expression, options);
   if (typeof answer !== 'string') return answer;
@@ -37,3 +37,16 @@ export async function evalOwn(
   if (answer === 'no-broker' && output.code === 0) needsTool.add(host);
   return output;
 }
+
+/** Evaluates an expression that only reads. Returns undefined if erl_call has no answer. Throws the errors of `Host.run`. */
+export async function readWithoutTool(
+  { name, host }: { readonly name: string; readonly host: Host },
+  expression: string,
+  options: CallOptions,
+): Promise<Output | undefined> {
+  const answer = mayUseErlCall(host) ? await erlCall(host, name, expression, options) : 'unusable';
+  if (answer === 'unusable') needsTool.add(host);
+  return typeof answer === 'string' ? undefined : answer;
+}
+
+const mayUseErlCall = (host: Host): boolean => !needsTool.has(host) && host.container === undefined;
