@@ -29,6 +29,6 @@ export default class Listeners extends BaseCommand<typeof Listeners> {
     if (flags.formatter !== undefined && flags.formatter !== 'string') {
       return { kind: 'rows', columns, rows, streamed: false };
     }
-    return value(listeners.map(listenerLine(rabbitmq)).join('\n'));
+    return value(listeners.map(listenerJson(rabbitmq)).map(listenerLine).join('\n'));
   }
 }

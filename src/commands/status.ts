@@ -1,14 +1,11 @@
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
+import { requestedFormatter } from '../cli/flags/global.ts';
 import { oneOf } from '../cli/flags/input.ts';
+import type { Node } from '../cluster/cluster.ts';
 import { PartlyOverHttp } from '../errors.ts';
 import { type Result, value } from '../format/result.ts';
-import {
-  bytesPerUnit,
-  gatherNodeStatus,
-  type MemoryUnit,
-  nodeStatusJson,
-  nodeStatusText,
-} from '../status/node-status.ts';
+import { bytesPerUnit, type MemoryUnit, statusJson, statusOverHttp } from '../status/node-status.ts';
+import { statusText } from '../status/status-text.ts';
 
 export default class Status extends BaseCommand<typeof Status> {
   static override readonly section = 'observability_and_health_checks';
@@ -36,7 +33,16 @@ export default class Status extends BaseCommand<typeof Status> {
     note(
       'Some details are not available over HTTP: the operating system, the configured memory limit, the crypto library …',
     );
-    const status = await gatherNodeStatus(node);
-    return value(outputFormat === 'text' ? nodeStatusText(status, flags.unit) : nodeStatusJson(status));
+    const status = await statusOverHttp(node);
+    return value(outputFormat === 'text' ? statusText(node.name, status, flags.unit) : statusJson(status));
+  }
+
+  override async askDirectly(node: Node): Promise<Result | undefined> {
+    const { settings, flags, outputFormat: format, signal } = this.context;
+    // The node tools of 3.12 have no binary units, and later ones compute gib as gb.
+    if (flags.unit.endsWith('ib') || !['string', 'json', 'erlang'].includes(requestedFormatter(flags) ?? 'string'))
+      return undefined;
+    const { statusOnNode } = await import('../status/status-on-node.ts');
+    return statusOnNode(node, { format, unit: flags.unit, timeout: settings.timeout.value, signal });
   }
 }

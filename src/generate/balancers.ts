@@ -1,9 +1,9 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import { type BalancerProtocol, defaultBalancedProtocols, isPlainHttp } from '../cluster/load-balancer.ts';
 import { DataError } from '../errors.ts';
-import type { Result } from '../format/result.ts';
+import { type Result, rawText } from '../format/result.ts';
 import { type ClusterServices, clusterServices, type Service } from './cluster-services.ts';
-import { describeDownNodes, fileResult, formatEndpoint, headerComment, serverName } from './file-text.ts';
+import { describeDownNodes, formatEndpoint, headerComment, serverName } from './file-text.ts';
 
 export interface BalancerContext {
   readonly cluster: Cluster;
@@ -37,7 +37,7 @@ export async function runBalancer(
     ports: flags.port,
   });
   for (const line of describeDownNodes(services, 'now')) note(line);
-  return fileResult(
+  return rawText(
     render(topology, services, { bindAddress: flags['bind-address'], maxConnections: flags['max-connections'] }),
   );
 }

@@ -4,14 +4,14 @@ import { join, resolve } from 'node:path';
 import type { DefinedObjects } from '../definitions/defined-objects.ts';
 import { hashPassword } from '../definitions/password-hash.ts';
 import { DataError, FileError, UsageError } from '../errors.ts';
-import type { Result } from '../format/result.ts';
+import { type Result, rawText } from '../format/result.ts';
 import { versionInTag, versionVariable } from '../machines/packages/image-tag.ts';
 import type { composeFiles } from '../output/answers/reports.ts';
 import { asReport, reportResult } from '../output/report.ts';
 import { writingFile } from '../system/file-error.ts';
 import { makePrivateDirectory } from '../system/make-folder.ts';
 import { commandForConfig, commandHere } from '../text/advice.ts';
-import { fileResult, formatEndpoint } from './file-text.ts';
+import { formatEndpoint } from './file-text.ts';
 import {
   bootDefinitions,
   definitionsText,
@@ -61,7 +61,7 @@ export async function runCompose({ args, flags, outputFormat, note }: ComposeCon
   if (outputFormat !== 'text')
     return reportResult<typeof composeFiles>(asReport({ directory, files: Object.keys(files), nodes }));
   const path = (name: keyof typeof files) => join(args.directory, name);
-  return fileResult(`Wrote ${args.directory}: ${nodes.join(', ')} with ${imageOf(flags)}
+  return rawText(`Wrote ${args.directory}: ${nodes.join(', ')} with ${imageOf(flags)}
 The password of ${flags.admin} is in ${path('password')}
 Start the cluster: ${commandHere(['docker', 'compose', '-f', path('compose.yaml'), 'up', '-d', '--wait'])}
 Check it: ${commandForConfig(path('rabbitctl.toml'), 'health')}

@@ -1,4 +1,3 @@
-import type { Result } from '../format/result.ts';
 import { visible } from '../format/visible.ts';
 import type { ClusterServices, Server, Service } from './cluster-services.ts';
 
@@ -42,11 +41,3 @@ export function serverName({ node }: Server, all: readonly Server[]): string {
 /** `mq1:5672`, `[fe80::1]:5672`. */
 export const formatEndpoint = ({ address, port }: Pick<Server, 'address' | 'port'>): string =>
   `${address.includes(':') ? `[${address}]` : address}:${port}`;
-
-/** Prints a file's text unchanged on stdout. */
-export const fileResult = (text: string): Result => ({
-  kind: 'bytes',
-  chunks: (async function* () {
-    yield Buffer.from(text);
-  })(),
-});

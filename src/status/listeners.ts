@@ -60,11 +60,11 @@ export function listenerPurpose(protocol: string, version: string): string {
 export const listenerInterface = (address: string): string =>
   /^[^/]*:[^/]*$/.test(address) ? `[${address}]` : address;
 
-/** Formats a listener as text, like that version's node tool. */
-export const listenerLine =
-  (version: string) =>
-  ({ ip_address: address = '', port = 0, protocol = '' }: Listener): string =>
-    `Interface: ${listenerInterface(address)}, port: ${port}, protocol: ${protocol}, purpose: ${listenerPurpose(protocol, version)}`;
+export type ShownListener = ReturnType<ReturnType<typeof listenerJson>>;
+
+/** Formats a listener as text, like the node tools. */
+export const listenerLine = ({ interface: address, port, protocol, purpose }: ShownListener): string =>
+  `Interface: ${address}, port: ${port}, protocol: ${protocol}, purpose: ${purpose}`;
 
 /** Formats a listener as JSON, like that version's node tool. */
 export const listenerJson =

@@ -76,6 +76,15 @@ export const features = {
   one_json_encoder: { since: '4.2.6' },
   // rabbitctl prints `status`, `list_consumers` and `list_channels` like the node tools of these versions.
   reproduced_tool_output: { since: '3.12.0' },
+  // status_command.ex: the text has a link instead of the support status, which the JSON keeps a little longer.
+  status_links_to_support: { since: '3.13.4' },
+  status_support_in_json: { until: '4.0.5' },
+  // status_command.ex: the line Sockets, and its section File Descriptors.
+  status_sockets: { until: '4.0.0' },
+  status_file_descriptors: { until: '4.3.0' },
+  // status_command.ex: the section Tags. At first, a forgotten debug line also printed them before the text.
+  status_tags: { since: '4.0.4' },
+  status_begins_with_tags: { since: '4.0.4', until: '4.1.3' },
   // AddUaaKeyCommand (rabbitmq_auth_backend_oauth2): the banner says "UAA" until add_signing_key came.
   signing_key_of_oauth: { since: '3.13.0' },
   // check_certificate_expiration_command.ex: the banner mentions all certificates.

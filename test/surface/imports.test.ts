@@ -337,7 +337,7 @@ it("the filter for sudo's text has one entrance", () => {
   expect(new Set(targets.filter(isInside))).toEqual(new Set(['src/ssh/sudo/run-past-sudo.ts']));
 });
 
-it('node tools are called through node.tool(), except for discovery and streamed output', () => {
+it('node tools are called through node.tool(), except for discovery, erl_call and streamed output', () => {
   const outsideBroker = [...sources.keys()].filter((file) => !file.startsWith('src/machines/broker/'));
   const importers = (wanted: string) =>
     outsideBroker.filter((file) => sources.get(file)?.some(({ target }) => target === wanted));
@@ -348,7 +348,12 @@ it('node tools are called through node.tool(), except for discovery and streamed
       .includes('broker/rabbitmqctl.ts');
   expect(importers('src/machines/broker/rabbitmqctl.ts').filter(importsRunner)).toEqual(['src/cluster/tool-call.ts']);
   expect(new Set(importers('src/cluster/tool-call.ts'))).toEqual(
-    new Set(['src/cluster/broker-node.ts', 'src/cluster/discovery.ts', 'src/cli/fallback/node-tool.ts']),
+    new Set([
+      'src/cluster/broker-node.ts',
+      'src/cluster/discovery.ts',
+      'src/cluster/ask-node.ts',
+      'src/cli/fallback/node-tool.ts',
+    ]),
   );
   const addLongnames = outsideBroker.filter((file) => readFileSync(file, 'utf8').includes("'--longnames'"));
   expect(addLongnames).toEqual(['src/cluster/tool-call.ts']);

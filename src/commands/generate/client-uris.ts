@@ -3,9 +3,9 @@ import { httpTo } from '../../cli/declaration/access.ts';
 import { oneOf, option, optionalFlag, rabbitctlOnly, vhost } from '../../cli/flags/input.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { DataError } from '../../errors.ts';
-import type { Result } from '../../format/result.ts';
+import { type Result, rawText } from '../../format/result.ts';
 import { clusterServices } from '../../generate/cluster-services.ts';
-import { describeDownNodes, fileResult, formatEndpoint } from '../../generate/file-text.ts';
+import { describeDownNodes, formatEndpoint } from '../../generate/file-text.ts';
 import type { clientUris } from '../../output/answers/reports.ts';
 import { asReport, reportResult } from '../../output/report.ts';
 
@@ -67,7 +67,7 @@ async function runClientUris({ cluster, flags, outputFormat, note }: ClientUrisC
   );
   if (outputFormat !== 'text') return reportResult<typeof clientUris>(asReport({ uris, addresses }));
   const texts = { lines: uris.join('\n'), comma: uris.join(','), addresses: addresses.join(',') };
-  return fileResult(`${texts[flags.format]}\n`);
+  return rawText(`${texts[flags.format]}\n`);
 }
 
 /** Also encodes the characters that would end a quoted string in a client's settings. */

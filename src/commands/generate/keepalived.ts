@@ -2,8 +2,7 @@ import { BaseCommand, type Needs } from '../../cli/base-command.ts';
 import { keepalivedFlags } from '../../cli/flags/generate.ts';
 import type { Values } from '../../cli/flags/input.ts';
 import { UsageError } from '../../errors.ts';
-import type { Result } from '../../format/result.ts';
-import { fileResult } from '../../generate/file-text.ts';
+import { type Result, rawText } from '../../format/result.ts';
 
 export default class GenerateKeepalived extends BaseCommand<typeof GenerateKeepalived> {
   static override readonly section = 'whole_cluster';
@@ -39,7 +38,7 @@ export default class GenerateKeepalived extends BaseCommand<typeof GenerateKeepa
   }
 
   async run(): Promise<Result> {
-    return fileResult(keepalived(this.flags));
+    return rawText(keepalived(this.flags));
   }
 }
 

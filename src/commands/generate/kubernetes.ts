@@ -1,8 +1,7 @@
 import { BaseCommand, type Needs } from '../../cli/base-command.ts';
 import { kubernetesFlags } from '../../cli/flags/generate.ts';
 import { DataError } from '../../errors.ts';
-import type { Result } from '../../format/result.ts';
-import { fileResult } from '../../generate/file-text.ts';
+import { type Result, rawText } from '../../format/result.ts';
 import {
   bootDefinitions,
   definitionsText,
@@ -65,9 +64,7 @@ async function runKubernetes({ flags, note }: KubernetesContext): Promise<Result
   if (!imageHas(flags, 'cluster_operator'))
     note(`Current operators need RabbitMQ ${firstVersionWith('cluster_operator')} or later, not ${flags.version}.`);
   const documents = [...secrets, clusterResource(flags)].map(yamlText).join('---\n');
-  return fileResult(
-    `# Created by rabbitctl generate kubernetes. It needs the RabbitMQ Cluster Operator.\n${documents}`,
-  );
+  return rawText(`# Created by rabbitctl generate kubernetes. It needs the RabbitMQ Cluster Operator.\n${documents}`);
 }
 
 const mountPath = '/etc/rabbitmq-definitions';

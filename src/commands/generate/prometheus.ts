@@ -3,9 +3,9 @@ import { httpTo } from '../../cli/declaration/access.ts';
 import { duration, flag, option, rabbitctlOnly, withDefault } from '../../cli/flags/input.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { DataError } from '../../errors.ts';
-import type { Result } from '../../format/result.ts';
+import { type Result, rawText } from '../../format/result.ts';
 import { type ClusterServices, clusterServices, type Service } from '../../generate/cluster-services.ts';
-import { describeDownNodes, fileResult, formatEndpoint, headerComment } from '../../generate/file-text.ts';
+import { describeDownNodes, formatEndpoint, headerComment } from '../../generate/file-text.ts';
 import { commandToType } from '../../text/advice.ts';
 
 const setting = (description: string, value: string) =>
@@ -37,7 +37,7 @@ export default class GeneratePrometheus extends BaseCommand<typeof GenerateProme
     const { cluster, settings, flags } = this.context;
     if (!flags.alerts) return runPrometheus(this.context);
     const { alertRules } = await import('../../generate/alert-rules.ts');
-    return fileResult(alertRules({ ...flags, cluster: cluster.name, health: settings.health }));
+    return rawText(alertRules({ ...flags, cluster: cluster.name, health: settings.health }));
   }
 }
 
@@ -62,7 +62,7 @@ async function runPrometheus({ cluster, flags, note }: PrometheusContext): Promi
   const omitted = nodesWithoutMetrics(topology, flags.tls);
   if (omitted.length > 0) note(`Omitted nodes without a Prometheus listener: ${omitted.join(', ')}`);
   for (const line of describeDownNodes([selectMetricsService(topology, flags.tls)], 'now')) note(line);
-  return fileResult(text);
+  return rawText(text);
 }
 
 export interface PrometheusOptions {

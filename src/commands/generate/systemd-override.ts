@@ -12,9 +12,8 @@ import {
 } from '../../cli/flags/input.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { UsageError } from '../../errors.ts';
-import type { Result } from '../../format/result.ts';
+import { type Result, rawText } from '../../format/result.ts';
 import { visible } from '../../format/visible.ts';
-import { fileResult } from '../../generate/file-text.ts';
 import { parseSize } from '../../text/quantities.ts';
 
 const numberOption = <T extends number | undefined>(description: string, defaultValue: T) =>
@@ -110,7 +109,7 @@ async function runOverride({ cluster, flags, note }: SystemdOverrideContext): Pr
     stopSeconds: flags['stop-seconds'],
     coreDumps: flags['core-dumps'],
   });
-  return fileResult(text);
+  return rawText(text);
 }
 
 /** For systemd, `12G` is 12 GiB. Returns undefined for a percentage, because the machine's memory is unknown. */
