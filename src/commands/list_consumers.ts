@@ -25,7 +25,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   static override summary = 'Lists the consumers of a virtual host';
   static override readonly tool = 'rabbitmqctl';
   static override needs: Needs = { via: 'http', tag: 'monitoring' };
-  static override httpColumns = 'queue_name consumer_tag ack_required prefetch_count active';
+  static override httpColumns = 'queue_name consumer_tag ack_required prefetch_count active user conn_name';
   static override ownColumns = Object.keys(ownConsumerColumns);
   static override readonly formatter = 'table';
   static override args = { columns: columnsOf(Object.keys(allColumns), defaultConsumerColumns) };
@@ -46,7 +46,7 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   async run(): Promise<Result> {
     const { cluster, settings, args, flags } = this.context;
     rejectGroupingFormatter('consumers', flags.formatter, settings);
-    const names = inFixedOrder(args.columns);
+    const names = inFixedOrder(allColumns, args.columns);
     return rowsOverHttp(this.context, allColumns, names, async (fields) => {
       const { api } = cluster;
       const own = ownItems(
@@ -64,9 +64,10 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
   override async askDirectly(node: Node): Promise<Result | undefined> {
     const { allConsumersOnNode, consumersOnNode } = await import('../lists/clients-on-node.ts');
     const { context, args, flags } = this;
+    const columns = inFixedOrder(consumerColumns, args.columns);
     return flags['all-vhosts']
-      ? allConsumersOnNode(context, node, inFixedOrder(args.columns))
-      : consumersOnNode(context, node, inFixedOrder(args.columns), flags.vhost);
+      ? allConsumersOnNode(context, node, columns)
+      : consumersOnNode(context, node, columns, flags.vhost);
   }
 
   /** Throws NotOverHttp if a queue without a row has a consumer, which only the node tool can list yet. */
@@ -86,8 +87,8 @@ export default class ListConsumers extends ListCommand<typeof ListConsumers> {
 }
 
 /** rabbitmqctl ignores the order of the request. */
-const inFixedOrder = (columns: readonly string[]): readonly string[] =>
-  Object.keys(allColumns).filter((name) => columns.includes(name));
+const inFixedOrder = (known: object, columns: readonly string[]): readonly string[] =>
+  Object.keys(known).filter((name) => columns.includes(name));
 
 /** Only the list of connections has the names that applications give them. */
 async function withClientProperties(api: ManagementApi, consumers: Items<Consumer>): Promise<Items<Consumer>> {

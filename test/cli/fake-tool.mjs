@@ -13,6 +13,6 @@ for (const stream of mark === undefined ? [] : [process.stdout, process.stderr])
 // After the script's own name: sudo or plain, the tool, its words.
 const [, tool, ...words] = argv.slice(argv.lastIndexOf('rabbitctl') + 1);
 appendFileSync(`${place}/calls`, `${JSON.stringify({ tool, words, stdin: readFileSync(0, 'utf8') })}\n`);
-process.stdout.write(answer('stdout'));
+process.stdout.write((tool === 'erl_call' && answer('erlCall')) || answer('stdout'));
 process.stderr.write(answer('stderr'));
 process.exitCode = Number(answer('code'));

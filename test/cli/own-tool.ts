@@ -19,6 +19,8 @@ interface Says {
   readonly stdout?: string;
   readonly stderr?: string;
   readonly code?: number;
+  /** The stdout of erl_call. Without it, the machine needs the node tool. */
+  readonly erlCall?: string;
   readonly node?: string;
 }
 

@@ -1,4 +1,6 @@
 import { expect } from 'vitest';
+import { knowsToolOutput } from '../../src/cluster/ask-node.ts';
+import { directNotice } from '../../src/cluster/tool-notice.ts';
 import { compareVersions, isInRange } from '../../src/versions/capabilities.ts';
 import type { Outcome } from './bench.ts';
 import { comparable, formatterOf, withoutEscapes } from './compare.ts';
@@ -29,6 +31,8 @@ export function checkOutcome(row: Row, version: string, { tool, ours }: Outcome)
   // An unexpected fallback would compare the tool with itself.
   const asked = /^Asking the node's own /m.test(ours.answer.stderr);
   expect(asked, `answered by the node's own tool: ${ours.answer.stderr}`).toBe(asksTool(row, version));
+  const isDirect = row.asksDirectly === true && knowsToolOutput(version);
+  expect(ours.answer.stderr.includes(directNotice('')), `answered through erl_call${stderrs}`).toBe(isDirect);
   // The wording on stderr may differ, but scripts rely on the JSON keys.
   // The lines of --debug precede the error.
   const error = ours.answer.stderr.slice(Math.max(0, ours.answer.stderr.search(/^\{/m)));

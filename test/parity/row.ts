@@ -38,6 +38,8 @@ export interface Row {
   readonly recordsOnly?: RegExp;
   /** rabbitctl uses the node tool: always, or before this version. Other rows must be answered over HTTP. */
   readonly asksTool?: true | string;
+  /** With `asksTool`: the node answers through erl_call instead, on the versions whose tool rabbitctl can imitate. */
+  readonly asksDirectly?: true;
   /** The required exit code, for rows where two equal failures would prove nothing. */
   readonly code?: number;
   /** The check fails with rabbitctl's own report, because the tool prints a raw or garbled term. */
@@ -95,6 +97,9 @@ export const shell = (host: number, script: string): HostStep => ({ program: ['s
 /** Marks rows that use the node tool before this version, except dry runs. */
 export const overHttpSince = (version: string, rows: readonly Row[]): readonly Row[] =>
   rows.map((row) => (row.argv.includes('--dry-run') ? row : { ...row, asksTool: version }));
+
+/** Marks a row that HTTP cannot answer, but erl_call can. */
+export const direct = (row: Row): Row => ({ ...row, asksTool: true, asksDirectly: true });
 
 /** A path segment. */
 export const segment = encodeURIComponent;

@@ -214,8 +214,8 @@ function urlForOtherNodes(url: string): string {
   return isLocalhost(hostname) ? url : url.replace(hostname, '{host}');
 }
 
-function isBeyondNodeTool({ ownColumns = [] }: CommandClass, { args, flags }: ParsedInput): boolean {
-  const columns: unknown[] = [args.columns].flat();
+function isBeyondNodeTool({ ownColumns = [] }: CommandClass, { args, flags, hasHttpColumns }: ParsedInput): boolean {
+  const columns: unknown[] = hasHttpColumns ? [] : [args.columns].flat();
   const isGrouped = flags['group-shards'] === true || flags['group-clients'] === true;
   return isGrouped || ownColumns.some((column) => columns.includes(column));
 }

@@ -98,7 +98,7 @@ export interface CommandSpec {
   readonly returnsRows: boolean;
   /** The columns of `--output wide` if the user names none, separated by spaces. HTTP must have them in every version. */
   readonly wideColumns?: string;
-  /** Replaces default columns that need the node tool, on a terminal and with a -p that `narrows`. */
+  /** Replaces default columns that need the node tool, on a terminal and with a -p that `narrows`. A fallback omits its `ownColumns`. */
   readonly httpColumns?: string;
   /** Uses the pager on a terminal. */
   readonly paged: boolean;

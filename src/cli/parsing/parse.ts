@@ -18,6 +18,8 @@ export interface ParsedInput {
   readonly secret: string | undefined;
   /** True if the command line has -p. */
   readonly namesVhost?: boolean;
+  /** True if `args.columns` are the command's `httpColumns`, which the user did not name. */
+  readonly hasHttpColumns?: boolean;
   /** Set if `flags.vhost` comes from the cluster's entry. */
   readonly defaultVhost?: string;
 }
@@ -48,11 +50,14 @@ export async function parseInput(
   }).catch((error: unknown) => {
     throw parserFailure(error, command, name, line.args);
   });
+  const hasHttpColumns = typed.args.length === 0 && line.args.join(' ') === command.httpColumns;
+  const forwarded = hasHttpColumns ? line.args.filter((column) => !command.ownColumns?.includes(column)) : line.args;
   return {
     args: mapValues(parsed.args, (value) => (Array.isArray(value) ? value.flat() : value)),
     flags: parsed.flags as ParsedInput['flags'],
     namesVhost: parsed.raw.some((token) => token.type === 'flag' && token.flag === 'vhost'),
-    ...buildForwardedArgs(command, flags, parsed, line.args),
+    ...(hasHttpColumns && { hasHttpColumns }),
+    ...buildForwardedArgs(command, flags, parsed, forwarded),
   };
 }
 

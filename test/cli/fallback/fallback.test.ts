@@ -35,7 +35,7 @@ describe('fallback to the node tool', () => {
     ['list_queues --offline --no-table-headers pid', ['list_queues', '--offline', '--no-table-headers', 'pid']],
     ['list_queues pid --json', ['list_queues', '--formatter', 'json', 'pid']],
     ['list_queues pid --timeout 9', ['list_queues', '--timeout', '9', 'pid']],
-    ['list_consumers --api_only=false', ['list_consumers']],
+    ['list_queues pid --api_only=false', ['list_queues', 'pid']],
     ...formatterNames.map(
       (name) => [`list_queues pid --formatter ${name}`, ['list_queues', '--formatter', name, 'pid']] as const,
     ),

@@ -5,7 +5,7 @@ import {
   ownConnectionColumns,
 } from '../../../src/lists/columns/clients.ts';
 import { masks } from '../masks.ts';
-import type { Row } from '../row.ts';
+import { direct, type Row } from '../row.ts';
 
 const formatters = ['table', 'csv', 'json', 'json_stream', 'erlang', 'string'];
 const typed = ['json', 'erlang', 'string', 'inspect'];
@@ -41,11 +41,11 @@ export const connectionRows: readonly Row[] = [
   connections('nonsense'),
   connections('--dry-run'),
   connections('--timeout', '0'),
-  byTool(channels()),
-  byTool({ ...channels('--formatter', 'erlang'), mask: masks.pids }),
+  direct(channels()),
+  direct({ ...channels('--formatter', 'erlang'), mask: masks.pids }),
   ...ofChannels.map((column) => channels('name', column)),
   ...formatters.map((formatter) => channels(...ofChannels, '--formatter', formatter)),
-  byTool(channels('connection', 'name')),
+  direct(channels('connection', 'name')),
   { ...channels('name', 'global_prefetch_count'), until: '4.0.3' },
   { ...channels('name', 'global_prefetch_count'), since: '4.0.3' },
   channels('user', '--no-table-headers'),

@@ -1,6 +1,6 @@
 import { diskAlarm, memoryAlarm, noDiskAlarm, noMemoryAlarm } from '../alarms.ts';
 import { masks } from '../masks.ts';
-import { get, put, type Row } from '../row.ts';
+import { direct, get, put, type Row } from '../row.ts';
 
 const logged = { again: /no connection/, mask: masks.logLines };
 
@@ -13,10 +13,10 @@ export const nodeRows: readonly Row[] = [
   { argv: ['cluster_status', '--formatter', 'erlang'], unordered: true, asksTool: true },
   { argv: ['cluster_status', '--dry-run'] },
   { argv: ['cluster_status', '--timeout', '0'] },
-  { argv: ['status'], unordered: true, mask: masks.status, asksTool: true },
-  { argv: ['status', '--unit', 'mb', '-q'], unordered: true, mask: masks.status, asksTool: true },
+  direct({ argv: ['status'], unordered: true, mask: masks.status }),
+  direct({ argv: ['status', '--unit', 'mb', '-q'], unordered: true, mask: masks.status }),
   { argv: ['status', '--unit', 'lightyears'] },
-  { argv: ['status', '--formatter', 'json'], mask: masks.status, asksTool: true },
+  direct({ argv: ['status', '--formatter', 'json'], mask: masks.status }),
   { argv: ['status', '--dry-run'] },
   { argv: ['ping'] },
   { argv: ['ping', '-q'] },
