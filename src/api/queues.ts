@@ -2,6 +2,7 @@ import { collectItems, type Items } from '../async/items.ts';
 import { DataError, TimedOut } from '../errors.ts';
 import { objectKey } from '../text/object-key.ts';
 import { type ManagementApi, path, type RequestOptions } from './management-api.ts';
+import { narrowedTo } from './name-filter.ts';
 import { checkDeletableName } from './refusals.ts';
 import { columnList, expectList, expectObject, streamItems } from './shapes.ts';
 import { findUnlisted, hasQueueTotals, QueueUnlisted } from './unlisted-queues.ts';
@@ -172,7 +173,8 @@ export async function getQueue(api: ManagementApi, vhost: string, name: string):
 export async function getQueueCounts(api: ManagementApi, vhost: string, name: string): Promise<Queue> {
   const columns = ['name', 'messages', 'messages_ready', 'messages_unacknowledged'];
   try {
-    return (await listTotals(api, vhost, columns, 5000)).find((queue) => queue.name === name) ?? {};
+    const listed = await listTotals(narrowedTo(api, 'queues', [name]), vhost, columns, 5000);
+    return listed.find((queue) => queue.name === name) ?? {};
   } catch (error) {
     if (!(error instanceof TimedOut)) throw error;
     const query = { columns: columnList(columns) };

@@ -17,6 +17,8 @@ export interface Match {
   /** What a prompt says after the name: `12 messages`. */
   readonly detail?: string;
   readonly row: readonly Term[];
+  /** Matches that share this are changed one after another, in their order. */
+  readonly series?: string;
   /** Throws NotFound if the object was deleted in the meantime, and Kept if it is meant to stay. */
   readonly change: () => Promise<void>;
 }
@@ -112,7 +114,10 @@ async function changeAll(
       else if (!(error instanceof NotFound)) failures.set(match, error);
     }
   };
-  await mapSideBySide(matches, changeOne, atOnce);
+  const changeInOrder = async (series: readonly Match[]) => {
+    for (const match of series) await changeOne(match);
+  };
+  await mapSideBySide([...Map.groupBy(matches, (match) => match.series ?? match).values()], changeInOrder, atOnce);
   const [first, ...others] = matches.filter((match) => failures.has(match));
   if (first === undefined) return inOrder();
   const error = failures.get(first);

@@ -81,7 +81,7 @@ async function matchingQueues(
 ): Promise<readonly Match[]> {
   const { api } = context.cluster;
   const { vhost } = context.flags;
-  const listing = countQueues(context, { vhost, withConsumers, only: ({ name = '' }) => pattern.test(name) });
+  const listing = countQueues(context, { vhost, withConsumers, named: pattern });
   const queues = await mapNotFound(listing, noSuchVhost(vhost));
   return queues.flatMap((queue): readonly Match[] => {
     const { name, type = '', messages, exclusive } = queue;

@@ -149,8 +149,8 @@ async function judge(
     return listed;
   };
   // A cluster that cannot list its queues may need this very policy, so the operator can accept the risk.
-  const queues = (vhosts: readonly string[]) =>
-    facts.queues(vhosts).catch((error: unknown) => {
+  const queues: PolicyFacts['queues'] = (vhosts, patterns) =>
+    facts.queues(vhosts, patterns).catch((error: unknown) => {
       if (!(error instanceof TimedOut || isServerError(error))) throw error;
       unknown.push(unjudged(error));
       return [];

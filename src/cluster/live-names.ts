@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { type ManagementApi, path } from '../api/management-api.ts';
+import { firstPageOf } from '../api/name-filter.ts';
 import { asRecord, filterObjects } from '../api/shapes.ts';
 import { onAbort } from '../async/on-abort.ts';
 import type { Environment } from '../config/flags-and-env.ts';
@@ -32,8 +33,8 @@ interface CachedNames extends NameList {
 /** Cache lifetimes in ms: `freshFor` for names, `retryAfter` for a failed lookup. */
 const freshFor = 30_000;
 const retryAfter = 10_000;
-/** How long a shell's prompt waits for the cluster, in ms. */
-const promptTimeout = 100;
+/** How long a shell's prompt waits for the cluster, in ms. TCP, TLS and the request take up to four round trips. */
+const promptTimeout = 600;
 /** Timeout in seconds for a background lookup. */
 const backgroundTimeout = 5;
 
@@ -53,7 +54,7 @@ export async function liveNames(
   const cached = await readCache(file);
   if (cached !== undefined && isCacheHit(cached, query) && !(inBackground && cached.failed)) return cached.names;
   if (!settings.nodes.every(hasNonInteractiveLogin)) return [];
-  // Loading undici takes as long as the whole wait, so the clock starts afterwards.
+  // Loading undici would use up much of the wait, so the clock starts afterwards.
   await import('../api/transport.ts');
   const signal = AbortSignal.timeout(inBackground ? backgroundTimeout * 1000 : promptTimeout);
   // With a timeout, a hung node leaves time for the next one.
@@ -168,8 +169,7 @@ async function listNamesByPrefix(
   prefix: string,
 ): Promise<NameList> {
   const name = `^${prefix.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}`;
-  const page = { page: 1, page_size: 500, name, use_regex: true };
-  const query = { ...page, columns: 'name,vhost', disable_stats: true };
+  const query = { ...firstPageOf(name), columns: 'name,vhost', disable_stats: true };
   const { items, page_count } = asRecord(await api.request('GET', path`${kind}/${vhost}`, { query }));
   return { names: extractNames(Array.isArray(items) ? items : []), complete: page_count === 1 || page_count === 0 };
 }

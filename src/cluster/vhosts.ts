@@ -1,7 +1,8 @@
 import { AccessRefused, TagNeeded } from '../api/errors.ts';
-import type { ManagementApi } from '../api/management-api.ts';
+import { type ManagementApi, type Path, type RequestOptions, vhostOfPath } from '../api/management-api.ts';
 import { noSuchVhost } from '../api/refusals.ts';
 import { getVhost, givenVhost, putVhost, type VhostDefinition } from '../api/vhosts.ts';
+import { collectItems } from '../async/items.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
 import { CliError } from '../errors.ts';
 import { hasFeature } from '../versions/capabilities.ts';
@@ -42,19 +43,30 @@ export async function askEachVhost<T>(
   return { answers: answers.toSorted(([one], [other]) => (one < other ? -1 : 1)), closed, tagNeeded };
 }
 
-/** Returns a view of the cluster that sends equal reads only once: the user, the nodes, the list of all parameters. */
-export function sharingReads(cluster: Cluster): Cluster {
-  const { api, name, nodes } = cluster;
+/** Returns a view of `api` that sends equal reads only once, unless they are about one virtual host. */
+export function sharingReads(api: ManagementApi): ManagementApi {
   const reads = new Map<string, Promise<unknown>>();
-  const request: ManagementApi['request'] = (method, path, options) => {
-    if (method !== 'GET') return api.request(method, path, options);
-    const key = JSON.stringify([path, options?.query]);
-    return reads.getOrInsertComputed(key, () => api.request(method, path, options));
-  };
+  const once = <T>(form: string, target: Path, options: RequestOptions | undefined, send: () => Promise<T>) =>
+    reads.getOrInsertComputed(JSON.stringify([form, target, options?.query]), send) as Promise<T>;
   return {
-    name,
-    nodes,
-    api: { url: api.url, request, stream: api.stream.bind(api), items: api.items.bind(api), close: () => api.close() },
+    ...api,
+    request: (method, target, options) =>
+      method === 'GET' && vhostOfPath(target) === undefined
+        ? once('request', target, options, () => api.request(method, target, options))
+        : api.request(method, target, options),
+    async *items(target, options) {
+      if (vhostOfPath(target) !== undefined) yield* api.items(target, options);
+      else yield await once('items', target, options, () => collectItems(api.items(target, options)));
+    },
+  };
+}
+
+/** Returns a view of the cluster that sends its requests through `api`. */
+export function throughApi(cluster: Cluster, api: ManagementApi): Cluster {
+  return {
+    name: cluster.name,
+    nodes: cluster.nodes,
+    api,
     target: () => cluster.target(),
     answering: () => cluster.answering(),
     version: () => cluster.version(),

@@ -52,6 +52,7 @@ export default class CloseAllConnections extends BaseCommand<typeof CloseAllConn
       this.context,
       (client) => (global ? client.node === target : client.vhost === vhost),
       httpError,
+      global ? undefined : vhost,
     );
   }
 

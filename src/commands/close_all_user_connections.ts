@@ -30,7 +30,12 @@ export default class CloseAllUserConnections extends BaseCommand<typeof CloseAll
 
   override async sideEffects(httpError?: unknown): Promise<readonly Loss[]> {
     const [{ username }, { vhost }] = [this.args, this.flags];
-    return closingLosses(this.context, (one) => one.user === username && one.vhost === (vhost ?? one.vhost), httpError);
+    return closingLosses(
+      this.context,
+      (one) => one.user === username && one.vhost === (vhost ?? one.vhost),
+      httpError,
+      vhost,
+    );
   }
 
   async run(): Promise<Result> {

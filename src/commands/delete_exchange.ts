@@ -1,3 +1,4 @@
+import { narrowedTo } from '../api/name-filter.ts';
 import { isFound, mapNotFound, noSuchVhost } from '../api/refusals.ts';
 import { deleteExchange, getExchange, listExchangeNames } from '../api/topology.ts';
 import { whoAmI } from '../api/users.ts';
@@ -55,7 +56,8 @@ export default class DeleteExchange extends BaseCommand<typeof DeleteExchange> {
       return nothing;
     }
     const { api } = cluster;
-    const names = await mapNotFound(listExchangeNames(api, flags.vhost), noSuchVhost(flags.vhost));
+    const narrowed = narrowedTo(api, 'exchanges', [flags.pattern ?? []].flat());
+    const names = await mapNotFound(listExchangeNames(narrowed, flags.vhost), noSuchVhost(flags.vhost));
     const found = names.filter((name) => !/^(?:$|amq\.)/.test(name) && flags.pattern?.test(name));
     const matches = found.map(
       (name): Match => ({

@@ -81,15 +81,18 @@ export default class DeleteVhost extends BaseCommand<typeof DeleteVhost> {
 
   async #deleteMatching(selector: RegExp): Promise<Result> {
     const { cluster, note } = this.context;
-    const names = new Set<string | undefined>();
+    const names = new Set<string>();
     for (const { name = '/', metadata, protected_from_deletion } of await listVhosts(cluster.api)) {
       if (name === '/' || !selector.test(name)) continue;
       if (protected_from_deletion || asRecord(metadata).protected_from_deletion)
         note(skipped(JSON.stringify(name), isProtected));
       else names.add(name);
     }
-    const queues = names.size === 0 ? [] : await countQueues(this.context, { only: ({ vhost }) => names.has(vhost) });
-    const matches = [...names].map((name = ''): Match => {
+    // One question to a node counts the queues of several virtual hosts.
+    const [vhost] = names.size === 1 ? names : [];
+    const request = { vhost, only: ({ vhost = '' }) => names.has(vhost) };
+    const queues = names.size === 0 ? [] : ((await unlessNotFound(countQueues(this.context, request))) ?? []);
+    const matches = [...names].map((name): Match => {
       const counts = queues.filter(({ vhost }) => vhost === name).map(({ messages }) => messages);
       const messages = counts.every((count) => count !== undefined) ? counts.reduce((a, b) => a + b, 0) : undefined;
       const change = () =>

@@ -1,3 +1,4 @@
+import { narrowedTo } from '../api/name-filter.ts';
 import { listNodes } from '../api/nodes.ts';
 import type { Queue } from '../api/queues.ts';
 import { collectItems, mapBatches } from '../async/items.ts';
@@ -90,8 +91,13 @@ export default class ListQueues extends ListCommand<typeof ListQueues> {
     const confirms = isDecisive && names.includes('consumers');
     const fields = httpFields(confirms ? [...names, 'state'] : names, flags.online || flags.offline || flags.local);
     const listing = { vhost: flags.vhost, fields, asTool, timeout: 1000 * (settings.timeout.value ?? 60), reportGap };
+    // The name of a group of shards is no queue's.
+    const byName = filter.flatMap(
+      ({ column, wanted }) => (column === 'name' && !flags['group-shards'] && wanted) || [],
+    );
+    const api = narrowedTo(cluster.api, 'queues', byName);
     const [listed, matchesLeader, release] = await Promise.all([
-      requireStatistics(cluster.api, fields, queuesWithTotals(cluster.api, listing)),
+      requireStatistics(api, fields, queuesWithTotals(api, listing)),
       leaderFilter(cluster, flags),
       columns.some((column) => column.versioned === true) ? this.version() : undefined,
     ]);

@@ -2,6 +2,7 @@ import { explainRejectedPermission, putPermission } from '../api/permissions.ts'
 import { isFound, mapNotFound, noSuchUser } from '../api/refusals.ts';
 import { getUser } from '../api/users.ts';
 import { getVhost, listVhosts } from '../api/vhosts.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
 import { type Banner, BaseCommand, type Needs } from '../cli/base-command.ts';
 import { text } from '../cli/flags/input.ts';
 import { allowMessageLoss } from '../cli/flags/scripts.ts';
@@ -43,18 +44,23 @@ export default class SetPermissionsGlobally extends BaseCommand<typeof SetPermis
     await mapNotFound(getUser(api, user), noSuchUser(user));
     const vhosts = (await listVhosts(api, ['name'])).map(({ name = '' }) => name);
     if (vhosts.includes('')) throw new NotOverHttp('HTTP cannot address a virtual host with an empty name');
-    const done: string[] = [];
-    for (const vhost of vhosts) {
+    let done = 0;
+    const setIn = async (vhost: string) => {
       try {
         await explainRejectedPermission(api, putPermission(api, vhost, user, rights), { user, vhost });
-        done.push(vhost);
+        done++;
       } catch (error) {
-        // The virtual host was deleted in the meantime.
-        if (error instanceof DataError && !(await isFound(getVhost(api, vhost)))) continue;
-        // Unavailable triggers the fallback, and the node tool then sets all permissions.
-        if (done.length === 0 || (error instanceof Unavailable && !this.settings.apiOnly.value)) throw error;
-        throw withPartialProgress(error, `Permissions were set in ${done.length} of ${vhosts.length} virtual hosts.`);
+        // Otherwise the virtual host was deleted in the meantime.
+        if (!(error instanceof DataError) || (await isFound(getVhost(api, vhost)))) throw error;
       }
+    };
+    try {
+      // The first write goes alone, so that a refused pattern is sent only once.
+      for (const part of [vhosts.slice(0, 1), vhosts.slice(1)]) await mapSideBySide(part, setIn);
+    } catch (error) {
+      // Unavailable triggers the fallback, and the node tool then sets all permissions.
+      if (done === 0 || (error instanceof Unavailable && !this.settings.apiOnly.value)) throw error;
+      throw withPartialProgress(error, `Permissions were set in ${done} of ${vhosts.length} virtual hosts.`);
     }
     return nothing;
   }

@@ -66,6 +66,8 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
         name,
         shown,
         detail: `${printJson(before)} → ${printJson(after)}`,
+        // The losses were judged for this order.
+        series: vhost,
         change: apply,
         row: [vhost, name, cell(before), cell(after)],
       }),
@@ -73,7 +75,7 @@ export default class UpdatePolicy extends BaseCommand<typeof UpdatePolicy> {
     const asks = changesReach || flags.pattern !== undefined || flags['all-vhosts'];
     return changeMatches(
       { flags, note, confirm: asks ? confirm : async () => true },
-      { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'], atOnce: 1 },
+      { verb: 'Update', kind: ['policy', 'policies'], columns: ['vhost', 'name', 'before', 'after'] },
       matches,
     );
   }

@@ -1,4 +1,5 @@
 import type { ManagementApi } from '../api/management-api.ts';
+import { narrowedTo } from '../api/name-filter.ts';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.ts';
 import { listQueues } from '../api/queues.ts';
 import { exchangeItems } from '../api/topology.ts';
@@ -50,9 +51,11 @@ export async function findEffects(api: ManagementApi, change: PolicyChange, vers
   const isOperator = kind === 'operator-policies';
   const changed = [...before, ...after].filter((policy) => !before.includes(policy) || !after.includes(policy));
   const concernsExchanges = !isOperator && [...before, ...after].some((one) => keysFor(one, { name: '' }).length > 0);
+  const patterns = changed.map(({ pattern = '' }) => ({ source: pattern }));
+  const lists = narrowedTo(narrowedTo(api, 'queues', patterns), 'exchanges', patterns);
   const [queues, exchanges, others] = await Promise.all([
-    listQueues(api, vhost, ['type', 'arguments', 'policy']),
-    concernsExchanges ? collectItems(exchangeItems(api, vhost, ['name', 'arguments', 'policy'])) : [],
+    listQueues(lists, vhost, ['type', 'arguments', 'policy']),
+    concernsExchanges ? collectItems(exchangeItems(lists, vhost, ['name', 'arguments', 'policy'])) : [],
     listPolicies(api, vhost, isOperator ? 'policies' : 'operator-policies'),
   ]);
   const targets = [...queues, ...exchanges.filter(({ name }) => name !== '')].map((object, at): Target => {

@@ -2,6 +2,7 @@
 
 import { parseJson } from '../api/json.ts';
 import type { ManagementApi } from '../api/management-api.ts';
+import { narrowedTo } from '../api/name-filter.ts';
 import { listPolicies, type Policy, type PolicyKind } from '../api/policies.ts';
 import { listQueues, type Queue } from '../api/queues.ts';
 import { type Exchange, exchangeItems } from '../api/topology.ts';
@@ -21,7 +22,8 @@ import type { Tightening } from './queue-limits.ts';
 export interface PolicyFacts {
   version(): Promise<string>;
   policies(kind: PolicyKind, vhosts: readonly string[]): Promise<readonly Policy[]>;
-  queues(vhosts: readonly string[]): Promise<readonly Queue[]>;
+  /** May omit the queues that match none of the patterns. */
+  queues(vhosts: readonly string[], patterns: readonly string[]): Promise<readonly Queue[]>;
   exchanges(vhosts: readonly string[]): Promise<readonly Exchange[]>;
   contents(wanted: readonly Tightening[]): Promise<ContentsByQueue>;
 }
@@ -33,8 +35,12 @@ export const factsOverHttp = (
 ): PolicyFacts => ({
   version,
   policies: (kind, vhosts) => readInVhosts(vhosts, (vhost) => listPolicies(api, vhost, kind).catch(noneIfMissing)),
-  queues: (vhosts) =>
-    readInVhosts(vhosts, (vhost) => listQueues(api, vhost, ['type', 'arguments', 'policy']).catch(noneIfMissing)),
+  queues: (vhosts, patterns) => {
+    const selections = patterns.map((source) => ({ source }));
+    const list = (vhost?: string) =>
+      listQueues(narrowedTo(api, 'queues', selections), vhost, ['type', 'arguments', 'policy']);
+    return readInVhosts(vhosts, (vhost) => list(vhost).catch(noneIfMissing));
+  },
   exchanges: (vhosts) =>
     readInVhosts(vhosts, (vhost) =>
       collectItems(exchangeItems(api, vhost, ['name', 'arguments', 'policy'])).catch(noneIfMissing),

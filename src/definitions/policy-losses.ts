@@ -106,13 +106,15 @@ export async function judgeByFacts(
   const written = new Map<PolicyKind, ReadonlyMap<string, Lifetimes>>();
   for (const kind of new Set(writes.map((write) => write.kind)))
     written.set(kind, await read(kind, [...byVhost.keys()]));
-  const changes = (lifetimes: Lifetimes = new Map()) =>
-    lifetimes.values().some(({ from, until }) => from > 0 || until < none);
-  const vhosts = [...byVhost.keys()].filter((vhost) => written.values().some((kind) => changes(kind.get(vhost))));
+  const changedPatterns = (vhost: string) =>
+    [...written.values()]
+      .flatMap((kind) => [...(kind.get(vhost) ?? [])])
+      .flatMap(([{ pattern }, { from, until }]) => (from > 0 || until < none ? pattern : []));
+  const vhosts = [...byVhost.keys()].filter((vhost) => changedPatterns(vhost).length > 0);
   if (vhosts.length === 0) return { changed: [], losses: [] };
   const [version, queues, own, operator] = await Promise.all([
     facts.version(),
-    facts.queues(vhosts).then(groupByVhost),
+    facts.queues(vhosts, vhosts.flatMap(changedPatterns)).then(groupByVhost),
     written.get('policies') ?? read('policies', vhosts),
     written.get('operator-policies') ?? read('operator-policies', vhosts),
   ]);

@@ -4,7 +4,9 @@ import { printJson } from '../api/json.ts';
 import type { ManagementApi } from '../api/management-api.ts';
 import { getPolicy, listPolicies, type Policy, type PolicyKind, policyBody, putPolicy } from '../api/policies.ts';
 import { mapNotFound, noSuchVhost, withRefusalExitCode } from '../api/refusals.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { withClusterWideLists } from '../cluster/cluster-wide-lists.ts';
 import { hiddenVhostsGap } from '../cluster/visibility.ts';
 import { CheckFailed, DataError, NotFound } from '../errors.ts';
 import { visible } from '../format/visible.ts';
@@ -16,6 +18,7 @@ import { refusalsText } from './import-obstacles.ts';
 import { fetchBroker } from './import-preview.ts';
 import { type Effect, findEffects, idleKeyLines, subjectOf } from './policy-effects.ts';
 import type { PolicyWrite } from './policy-losses.ts';
+import { fewVhosts } from './queue-contents.ts';
 
 export interface PolicyEdit {
   readonly kind: PolicyKind;
@@ -77,14 +80,20 @@ export async function planPolicyUpdates(
   }
   const { rabbitmq } = await cluster.version();
   await requireAccepted(api, [...changed.values()], edit, rabbitmq, note);
-  const effects: Effect[] = [];
-  for (const vhost of new Set([...changed.keys()].map((policy) => policy.vhost))) {
-    const before = all.filter((policy) => policy.vhost === vhost);
+  const vhosts = [...new Set([...changed.keys()].map((policy) => policy.vhost))];
+  const lists = vhosts.length > fewVhosts ? withClusterWideLists(api) : api;
+  const byVhost = Map.groupBy(all, ({ vhost }) => vhost);
+  const compared = await mapSideBySide(vhosts, async (vhost) => {
+    const before = byVhost.get(vhost) ?? [];
     const after = before.map((policy) => changed.get(policy) ?? policy);
     const change = { vhost, kind: edit.kind, before, after };
     // Other values alone change neither who has a policy nor its keys.
     const isReshaped = after.some((policy, at) => shapeOf(policy) !== shapeOf(before[at] ?? policy));
-    const found = isReshaped || edit.set.length > 0 ? await findEffects(api, change, rabbitmq) : [];
+    const found = isReshaped || edit.set.length > 0 ? await findEffects(lists, change, rabbitmq) : [];
+    return { vhost, isReshaped, found };
+  });
+  const effects: Effect[] = [];
+  for (const { vhost, isReshaped, found } of compared) {
     const keys = edit.set.map(([key]) => key);
     for (const line of idleKeyLines(found, vhost, keys)) note(visible(line));
     for (const effect of isReshaped ? found : []) {

@@ -2,6 +2,7 @@
 // current size, so each source gets the queues that the cheaper ones have left in doubt.
 
 import { type ManagementApi, path, type RequestOptions } from '../api/management-api.ts';
+import { narrowedTo } from '../api/name-filter.ts';
 import type { Queue } from '../api/queues.ts';
 import { asRecord, expectList } from '../api/shapes.ts';
 import { mapSideBySide } from '../async/side-by-side.ts';
@@ -81,9 +82,11 @@ async function askOne(api: ManagementApi, { queue, keys, limits }: Tightening): 
 async function listContents(api: ManagementApi, wanted: readonly Tightening[]): Promise<ContentsByQueue> {
   const list = async (needed: readonly Tightening[], query: RequestOptions['query']) => {
     const vhosts = [...new Set(needed.map(({ queue }) => queue.vhost))];
+    const names = needed.map(({ queue }) => queue.name);
+    const narrowed = narrowedTo(api, 'queues', names);
     const lists = await readInVhosts(vhosts, async (vhost) => {
       const route = vhost === undefined ? path`queues` : path`queues/${vhost}`;
-      return expectList<Queue>(api, (await getInTime(api, route, query, 10_000)) ?? []);
+      return expectList<Queue>(api, (await getInTime(narrowed, route, query, 10_000)) ?? []);
     });
     return new Map(lists.map((queue) => [objectKey(queue), queue]));
   };
@@ -99,12 +102,14 @@ async function listContents(api: ManagementApi, wanted: readonly Tightening[]): 
   return new Map(wanted.map((one) => [one, read(one)]));
 }
 
+export const fewVhosts = 10;
+
 /** Reads a list for each of a few virtual hosts, and else one for all. The items name their virtual host. */
 export async function readInVhosts<Item extends { readonly vhost?: string }>(
   vhosts: readonly string[],
   read: (vhost: string | undefined) => Promise<readonly Item[]>,
 ): Promise<readonly Item[]> {
-  if (vhosts.length > 10) return read(undefined);
+  if (vhosts.length > fewVhosts) return read(undefined);
   return (await mapSideBySide(vhosts, async (vhost) => (await read(vhost)).map((item) => ({ ...item, vhost })))).flat();
 }
 

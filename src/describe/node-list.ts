@@ -38,10 +38,12 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[],
   const gaps = new Gaps(reportGap);
   const read = <T>(wanted: RegExp, subject: string, request: () => Promise<T>) =>
     columns.some((column) => wanted.test(column)) ? gaps.read(subject, request) : undefined;
-  const areOff = await hasStatisticsDisabled(api).catch(asUnknown);
+  // This question makes the server add up all its statistics, so it is asked only in doubt.
+  const areOff = () => hasStatisticsDisabled(api).catch(asUnknown);
   const statistics = read(/^(version|uptime|memory|disk|alarms)/, 'uptime, memory, disk', async () => {
-    if (areOff) throw new CheckFailed(statisticsOff);
-    return listNodes(api, statisticsColumns);
+    const rows = await listNodes(api, statisticsColumns);
+    if (rows.every((row) => row.mem_used === undefined) && (await areOff())) throw new CheckFailed(statisticsOff);
+    return rows;
   });
   const [rows, alarms, connections, leaders] = await Promise.all([
     statistics,
@@ -50,7 +52,8 @@ export async function listNodeRows(cluster: Cluster, columns: readonly string[],
       return all?.every((row) => !row.running || row.mem_alarm !== undefined) ? alarmsOf(all) : getAlarms(api);
     }),
     read(/^connections/, 'connections', async () => {
-      if (areOff && !hasFeature((await cluster.version()).rabbitmq, 'connections_listed_at_once'))
+      const isOff = (await statistics) === undefined && (await areOff());
+      if (isOff && !hasFeature((await cluster.version()).rabbitmq, 'connections_listed_at_once'))
         throw new CheckFailed(statisticsOff);
       return (await listClientConnections(api)).map(({ node }) => node);
     }),

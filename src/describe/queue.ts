@@ -1,5 +1,5 @@
-import { type ManagementApi, path } from '../api/management-api.ts';
-import { getFullOverview, type Overview, statisticsModeOf } from '../api/overview.ts';
+import { type ManagementApi, type Path, path } from '../api/management-api.ts';
+import { getFullOverview, getOverview, type Overview, statisticsModeOf } from '../api/overview.ts';
 import { getQueueCounts, type Queue, withCurrentPlacement } from '../api/queues.ts';
 import { expectList, expectObject, messageRate, rateOf } from '../api/shapes.ts';
 import type { Binding } from '../api/topology.ts';
@@ -46,9 +46,9 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
   const { api } = cluster;
   const gaps = new Gaps(context.reportGap);
   const bindingsPath = path`queues/${vhost}/${name}/bindings`;
-  const [{ rabbitmq: version }, overview, policies, bindings, members] = await Promise.all([
+  const [{ rabbitmq: version }, statistics, policies, bindings, members] = await Promise.all([
     cluster.version(),
-    gaps.read('statistics', () => getFullOverview(api)),
+    readStatistics(api, path`queues/${vhost}/${name}`, gaps),
     gaps.read('settings, dead letters', () => readVhostPolicies(api, vhost)),
     gaps.read('bindings', async () => expectList<Binding>(api, await api.request('GET', bindingsPath))),
     gaps.read('health', () => fetchMembers(api, undefined)),
@@ -58,9 +58,10 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
   const sampled = await readFigures(
     cluster,
     { ...record, vhost, name, ...(isLost && { state: 'down' }) },
-    overview,
+    statistics,
     gaps,
   );
+  const { overview } = statistics;
   const { hasStatistics } = sampled;
   const detailed = [sampled.queue.consumer_details ?? []].flat().length;
   // The statistics lack a consumer that has just subscribed.
@@ -108,18 +109,32 @@ export async function describeQueue(context: DescribeContext, vhost: string, nam
   };
 }
 
+interface Statistics {
+  readonly overview?: Overview | undefined;
+  /** Absent if the statistics are off. */
+  readonly sampled?: Queue | undefined;
+}
+
+/** Only the full overview says whether the statistics are off. It adds up the whole cluster, so it is read only in doubt. */
+async function readStatistics(api: ManagementApi, place: Path, gaps: Gaps): Promise<Statistics> {
+  const brief = await gaps.read('statistics', () => getOverview(api));
+  if (brief === undefined) return {};
+  const sampled = await gaps.read('statistics', async () => expectObject<Queue>(api, await api.request('GET', place)));
+  if (sampled?.consumer_details !== undefined) return { overview: { ...brief, disable_stats: false }, sampled };
+  const overview = await gaps.read('statistics', () => getFullOverview(api));
+  return overview === undefined || overview.disable_stats ? { overview } : { overview, sampled };
+}
+
 /** Adds the statistics to the record of a queue. Without them, it adds the counts that the leader's node gives. */
 async function readFigures(
   cluster: Cluster,
   record: Queue,
-  overview: Overview | undefined,
+  { overview, sampled }: Statistics,
   gaps: Gaps,
 ): Promise<ScannedQueue & { readonly statistics?: Queue }> {
   const { api } = cluster;
   const place = path`queues/${record.vhost ?? ''}/${record.name ?? ''}`;
   const areOff = overview?.disable_stats === true;
-  const read = async () => expectObject<Queue>(api, await api.request('GET', place));
-  const sampled = overview && !areOff ? await gaps.read('statistics', read) : undefined;
   const merged = { ...(sampled ? withCurrentPlacement(sampled, record) : record), type: typeOfQueue(record) };
   // Statistics outlive the node that reported them, and the record knows which nodes run.
   const online = merged.online?.filter((node) => record.online?.includes(node) ?? true);

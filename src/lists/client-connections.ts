@@ -13,6 +13,7 @@ import { hasStatisticsDisabled } from '../api/overview.ts';
 import { mapNotFound } from '../api/refusals.ts';
 import { listStreamClients, type StreamClient } from '../api/streams.ts';
 import { getCurrentUser } from '../api/users.ts';
+import { mapSideBySide, requestsAtOnce } from '../async/side-by-side.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type CloserOptions, connectionCloser } from '../cluster/connection-closer.ts';
 import { withPartialProgress } from '../cluster/explain-errors.ts';
@@ -102,19 +103,14 @@ export async function closeConnections(cluster: Cluster, options: CloseConnectio
     throw new NotOverHttp(`HTTP cannot close connections in a RabbitMQ ${rabbitmq} cluster without statistics`);
   const connections = await list();
   const closeByName = connectionCloser(cluster, options);
-  const batchSize = delay === 0 ? 8 : 1;
   let closed = 0;
   const close = async ({ name = '' }: ClientConnection): Promise<void> => {
     await closeByName(name);
     closed++;
+    if (delay > 0) await sleep(delay, undefined, { signal });
   };
   try {
-    for (let first = 0; first < connections.length; first += batchSize) {
-      const results = await Promise.allSettled(connections.slice(first, first + batchSize).map(close));
-      const failed = results.find((result) => result.status === 'rejected');
-      if (failed !== undefined) throw failed.reason;
-      if (delay > 0) await sleep(delay, undefined, { signal });
-    }
+    await mapSideBySide(connections, close, delay === 0 ? requestsAtOnce : 1);
   } catch (cause) {
     const error = signal.aborted ? new Interrupted('interrupted', { cause }) : cause;
     throw closed === 0

@@ -2,10 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { queueConsumerItems } from '../api/connections.ts';
+import { AccessRefused } from '../api/errors.ts';
 import { listQueues } from '../api/queues.ts';
 import { collectItems } from '../async/items.ts';
 import type { Context } from '../cli/declaration/context.ts';
 import { evaluateOnAnyNode } from '../cli/fallback/evaluate.ts';
+import { NotFound } from '../errors.ts';
 import { counted } from '../format/prose.ts';
 import { type Loss, queueObject } from '../queues/loss.ts';
 import { commandToType } from '../text/advice.ts';
@@ -24,14 +26,18 @@ interface Consumed {
 
 export type ClosingContext = Pick<Context<unknown, unknown>, 'cluster' | 'settings' | 'nodeTool' | 'signal'>;
 
-/** The `sideEffects` of closing the selected connections. Watches a queue for 3 s, to tell a backlog from traffic. */
+/**
+ * The `sideEffects` of closing the selected connections. Watches a queue for 3 s, to tell a backlog from traffic. Pass
+ * `vhost` if they are all in one.
+ */
 export async function closingLosses(
   context: ClosingContext,
   isClosed: (client: Client) => boolean,
   httpError: unknown,
+  vhost?: string,
 ): Promise<readonly Loss[]> {
   const ask = async () =>
-    (await (httpError === undefined ? overHttp(context) : onNode(context, httpError))).filter(
+    (await (httpError === undefined ? overHttp(context, vhost || undefined) : onNode(context, httpError))).filter(
       // Each consumer may be working on one message.
       ({ ready, messages, clients }) => clients.every(isClosed) && (ready > 0 || messages > clients.length),
     );
@@ -51,15 +57,15 @@ export async function closingLosses(
 }
 
 /** Most clusters have no such queue, and need only the first list. */
-async function overHttp({ cluster: { api } }: ClosingContext): Promise<readonly Consumed[]> {
+async function overHttp({ cluster: { api } }: ClosingContext, only: string | undefined): Promise<readonly Consumed[]> {
   const list = async (...more: readonly string[]) =>
-    (await listQueues(api, undefined, ['auto_delete', 'exclusive', ...more])).filter(
+    (await listQueues(api, only, ['auto_delete', 'exclusive', ...more]).catch(noneIfOutOfReach)).filter(
       (queue) => queue.auto_delete && !queue.exclusive,
     );
   const withCounts = (await list()).length === 0 ? [] : await list('messages', 'messages_ready');
   const filled = withCounts.filter(({ messages }) => messages);
   if (filled.length === 0) return [];
-  const consumers = await collectItems(queueConsumerItems(api, undefined, ['queue']));
+  const consumers = await collectItems(queueConsumerItems(api, only, ['queue']));
   const byQueue = Map.groupBy(consumers, ({ queue }) => objectKey(queue ?? {}));
   return filled.flatMap(({ vhost = '', name = '', messages = 0, messages_ready: ready = 0 }) => {
     const clients = byQueue
@@ -67,6 +73,12 @@ async function overHttp({ cluster: { api } }: ClosingContext): Promise<readonly 
       ?.map(({ channel_details: { connection_name: name, user, node } = {} }) => ({ vhost, name, user, node }));
     return clients ? { vhost, name, ready, messages, clients } : [];
   });
+}
+
+/** The command itself reports a virtual host that is missing or closed to the login. */
+function noneIfOutOfReach(error: unknown): readonly never[] {
+  if (error instanceof NotFound || error instanceof AccessRefused) return [];
+  throw error;
 }
 
 /** A consumer of another protocol than AMQP 0-9-1 has no channel, and is known by its node alone. */

@@ -21,10 +21,9 @@ export async function namedMessages(
   { vhost, queue }: Deletion,
   httpError: unknown,
 ): Promise<readonly Loss[] | undefined> {
-  const only = ({ name }: { readonly name?: string }) => queue === undefined || name === queue;
   const queues: readonly Pick<CountedQueue, 'name' | 'messages' | 'isLagging'>[] | undefined =
     httpError === undefined
-      ? await unlessNotFound(countQueues(context, { vhost, only, acceptsLag: true }))
+      ? await unlessNotFound(countQueues(context, { vhost, named: queue, acceptsLag: true }))
       : await askNode(context, { vhost, queue }, countQuestion, httpError);
   if (queues === undefined || (queue !== undefined && queues.length === 0)) return undefined;
   return queues

@@ -29,6 +29,7 @@ export async function permissionLosses(
       context,
       (client) => client.user === username && client.vhost === (vhost ?? client.vhost) && !kept.includes(client.vhost),
       httpError,
+      vhost,
     );
   if (httpError !== undefined) {
     // The version costs more than the question, so it is asked last.

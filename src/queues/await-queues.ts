@@ -97,9 +97,9 @@ class QueueObserver {
   async look(signal: AbortSignal): Promise<Look> {
     const { api } = this.cluster;
     const { vhost, selection, empty, consumers: wanted } = this.wait;
-    const only = ({ name = '' }) => (typeof selection === 'string' ? name === selection : selection.test(name));
     const node = empty ? this.#toolNode(signal) : undefined;
-    const queues = await mapNotFound(countMessages(api, { vhost, only, node, acceptsLag: empty }), noSuchVhost(vhost));
+    const counting = countMessages(api, { vhost, named: selection, node, acceptsLag: empty });
+    const queues = await mapNotFound(counting, noSuchVhost(vhost));
     const answers = await proveEmpty(api, { vhost, count: async () => queues });
     const obstacles = queues.flatMap((queue) => this.#obstacle(queue, answers.get(queue.name)) ?? []);
     const unmet = [...this.#changes(queues), ...obstacles];

@@ -1,3 +1,4 @@
+import { msPerQueue } from '../api/list-view.ts';
 import { type ManagementApi, path } from '../api/management-api.ts';
 import type { ClusterNode } from '../api/nodes.ts';
 import { cheapestQuery, definitionColumns, listDownQueues, listQueueRecords, type Queue } from '../api/queues.ts';
@@ -51,7 +52,8 @@ async function otherList(api: ManagementApi, listing: Listing, length: Promise<n
 }
 
 /** The totals ask every queue, so a long list needs more time before a queue counts as hung. */
-export const searchDeadline = ({ timeout }: Listing, length: number): number => Math.min(timeout, 5000 + 5 * length);
+export const searchDeadline = ({ timeout }: Listing, length: number): number =>
+  Math.min(timeout, 5000 + msPerQueue * length);
 
 async function unstartedQueues(api: ManagementApi, listing: Listing, length: Promise<number>) {
   const { vhost, fields, reportGap } = listing;

@@ -1,4 +1,5 @@
 import type { ManagementApi } from '../api/management-api.ts';
+import { narrowedTo } from '../api/name-filter.ts';
 import { listEveryQueue, listQueues, type Queue } from '../api/queues.ts';
 import { asUnknown } from '../errors.ts';
 import { counted } from '../format/prose.ts';
@@ -7,8 +8,10 @@ import { isServing } from './shards.ts';
 
 export interface CountRequest {
   /** The default is every virtual host that the user can see. */
-  readonly vhost?: string;
+  readonly vhost?: string | undefined;
   readonly only?: (queue: Queue) => boolean;
+  /** Selects by name as well, so that the server need not send the other queues. */
+  readonly named?: string | RegExp | undefined;
   /** How many queues `only` selects, if the caller has just listed them. This saves a list if all of them answer. */
   readonly expected?: number;
   /** A running node. Its tool asks the quorum queues and streams, which HTTP cannot do. A function is called only then. */
@@ -36,8 +39,11 @@ export interface CountedQueue extends Pick<Queue, 'type' | 'state' | 'arguments'
  * off or as old as collect_statistics_interval. A classic queue answers over HTTP, a quorum queue needs `node` or
  * `sleep`, and a stream needs `node`. Throws API errors.
  */
-export async function countMessages(api: ManagementApi, request: CountRequest): Promise<readonly CountedQueue[]> {
-  const { vhost, only = () => true, expected, node, sleep, withConsumers } = request;
+export async function countMessages(whole: ManagementApi, request: CountRequest): Promise<readonly CountedQueue[]> {
+  const { vhost, named, expected, node, sleep, withConsumers } = request;
+  const api = narrowedTo(whole, 'queues', named === undefined ? [] : [named]);
+  const hasName = ({ name = '' }: Queue) => (typeof named === 'string' ? name === named : (named?.test(name) ?? true));
+  const only = (queue: Queue) => hasName(queue) && (request.only?.(queue) ?? true);
   const list = async () => (await listEveryQueue(api, vhost, columns, () => false)).filter(only);
   const answering = expected === undefined ? [] : (await listQueues(api, vhost, columns)).filter(only);
   const isComplete = answering.length === expected && answering.every(({ state }) => isServing(state));

@@ -163,10 +163,15 @@ describe('--all-vhosts', () => {
     ['monitoring', 'has no permissions in virtual host "b"'],
     ['management', 'needs the tag monitoring'],
   ])('prints what a user with the tag %s sees, and fails for the rest', async (tag, reason) => {
-    const user = { 'GET whoami': { name: 'ci', tags: [tag] }, 'GET exchanges/b': closed };
+    const user = {
+      'GET whoami': { name: 'ci', tags: [tag] },
+      'GET exchanges': [{ vhost: 'a' }],
+      'GET queues/b': closed,
+      'GET nodes': [],
+    };
     const ask = (list: object[]) =>
-      overHttp({ ...answers, ...user, 'GET exchanges/a': list }, 'list_exchanges name --all-vhosts -o json');
-    const some = await ask([{ name: 'e' }]);
+      overHttp({ ...answers, ...user, 'GET queues': list }, 'list_queues name --all-vhosts -o json');
+    const some = await ask([{ vhost: 'a', name: 'e' }]);
     expect([some.code, JSON.parse(some.stdout)]).toEqual([77, [{ vhost: 'a', name: 'e' }]]);
     expect(Object.values(JSON.parse(some.stderr)).join()).toContain(reason);
     expect(await ask([])).toMatchObject({ code: 77, stdout: '' });

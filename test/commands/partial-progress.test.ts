@@ -83,7 +83,7 @@ describe('set_permissions_globally', () => {
   it('leaves out a virtual host that is deleted meanwhile', async () => {
     const answers = { ...world, [put('a')]: undefined, [put('b')]: new DataError('vhost_not_found') };
     const { error, seen } = await runCommand(setPermissionsGlobally, { args, answers: { ...answers, [put('c')]: {} } });
-    expect([error, requests(seen).at(-1)]).toEqual([undefined, put('c')]);
+    expect([error, requests(seen)]).toEqual([undefined, expect.arrayContaining([put('c')])]);
   });
 
   it('changes nothing if a virtual host has an empty name, which HTTP cannot address', async () => {

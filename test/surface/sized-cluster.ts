@@ -31,14 +31,26 @@ export function objectsOf(size: Size): Objects {
   const inEach = (make: (vhost: string) => readonly Item[]) =>
     vhosts.flatMap((vhost) => make(vhost).map((item) => ({ vhost, ...item })));
   const declared = { durable: true, auto_delete: false, arguments: {} };
-  const counts = { messages: 1, messages_ready: 1, messages_unacknowledged: 0, message_bytes: 9, consumers: 0 };
-  const quorum = { type: 'quorum', leader: node, members: [node], online: [node] };
+  const counts = { messages: 0, messages_ready: 0, messages_unacknowledged: 0, message_bytes: 0, consumers: 0 };
+  const quorum = { type: 'quorum', messages: 1, messages_ready: 1, leader: node, members: [node], online: [node] };
   const queue = { ...declared, ...counts, type: 'classic', state: 'running', exclusive: false, node };
   const names = numbered('q', size.queues);
   const policy = { pattern: '^q1$', 'apply-to': 'queues', priority: 0, definition: { 'max-length': 1000 } };
   const bound = (name: string) => ({ destination: name, destination_type: 'queue', routing_key: name, arguments: {} });
   return {
-    nodes: [{ name: node, running: true, type: 'disc', partitions: [], uptime: 9e7, mem_used: 1, enabled_plugins: [] }],
+    nodes: [
+      {
+        name: node,
+        running: true,
+        type: 'disc',
+        partitions: [],
+        being_drained: false,
+        mem_alarm: false,
+        uptime: 9e7,
+        mem_used: 1,
+        enabled_plugins: [],
+      },
+    ],
     'feature-flags': ['quorum_queue', 'khepri_db'].map((name) => ({ name, state: 'enabled', stability: 'stable' })),
     vhosts: vhosts.map((name) => ({ name, tags: [], cluster_state: { [node]: 'running' } })),
     users: [
@@ -55,6 +67,8 @@ export function objectsOf(size: Size): Objects {
     consumers: vhosts.map((vhost) => ({ queue: { vhost, name: 'q2' }, consumer_tag: 'tag', active: true })),
     connections: inEach((vhost) => [{ name: `to ${vhost}`, user: 'u0', node }]),
     channels: [],
+    'stream/consumers': [],
+    'stream/publishers': [],
     parameters: [],
     'vhost-limits': [],
     'global-parameters': [],
@@ -102,6 +116,7 @@ function read(objects: Objects, [kind = '', first, second, third]: readonly stri
   const named = (items: readonly Item[], name?: string) => items.find((item) => item.name === name);
   const inVhost = (list: string, vhost = first) =>
     named(all('vhosts'), vhost) && all(list).filter((item) => ((item.queue ?? item) as Item).vhost === vhost);
+  if (kind === 'stream') return second === undefined ? objects[`stream/${first}`] : inVhost(`stream/${first}`, second);
   if (kind === 'overview') return overview;
   if (kind === 'whoami') return all('users')[0];
   if (kind === 'health') return { status: 'ok' };
@@ -124,7 +139,9 @@ function read(objects: Objects, [kind = '', first, second, third]: readonly stri
   if (third === 'bindings')
     return inVhost(third)?.filter((binding) => binding[kind === 'queues' ? 'destination' : 'source'] === second);
   if (objects[kind] === undefined || third !== undefined) return undefined;
-  return second === undefined ? inVhost(kind) : named(inVhost(kind) ?? [], second);
+  if (second === undefined) return inVhost(kind);
+  const found = named(inVhost(kind) ?? [], second);
+  return found && kind === 'queues' ? { ...found, consumer_details: [] } : found;
 }
 
 /** As on a real node, `name` filters only a list with pages, and ignores case. */

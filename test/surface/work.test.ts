@@ -29,6 +29,21 @@ describe('a read over all virtual hosts sends no more requests', () => {
   it.each([
     // One line for each command.
     'list_vhost_limits --all-vhosts',
+    'list_queues --all-vhosts',
+    'list_queues --all-vhosts name messages consumers members',
+    'list_queues --all-vhosts --group-shards',
+    'list_queues --all-vhosts --filter name=q0',
+    'list_exchanges --all-vhosts',
+    'list_bindings --all-vhosts',
+    'list_consumers --all-vhosts queue_name connection_name',
+    'list_policies --all-vhosts',
+    'list_operator_policies --all-vhosts',
+    'list_permissions --all-vhosts',
+    'list_topic_permissions --all-vhosts',
+    'list_parameters --all-vhosts',
+    'list_stream_consumers --all-vhosts',
+    'list_stream_publishers --all-vhosts',
+    'update_policy p --all-vhosts --set max-length=7 --dry-run',
   ])('%s', (line) => expectNoGrowth(line, moreOfAll, ['requests']));
 });
 
@@ -36,6 +51,9 @@ describe('a command about one virtual host fetches no more beside other virtual 
   it.each([
     // One line for each command.
     'list_queues -p v0',
+    'delete_vhost v0 --dry-run',
+    'clear_permissions -p v0 ops',
+    'update_policy -p v0 p --set max-length=7',
   ])('%s', (line) => expectNoGrowth(line, moreVhosts, ['requests', 'bytes']));
 });
 
@@ -43,5 +61,38 @@ describe('a command about one object fetches no more beside other objects', () =
   it.each([
     // One line for each command.
     'purge_queue -p v0 q0',
+    'purge_queue -p v0 q0 --dry-run',
+    'purge_queue -p v0 --pattern ^q0$ --dry-run',
+    'delete_queue -p v0 q3',
+    'delete_queue -p v0 --pattern ^q0$ --dry-run',
+    'await-queue -p v0 q0 --empty',
+    'list_queues -p v0 --filter name=q0',
+    'list_queues -p v0 name messages consumers --filter name~^q3$',
+    'describe-queue -p v0 q0',
+    'describe-queue -p v0 q3',
+    'set_policy -p v0 new ^q0$ {"max-length":5}',
+    'set_policy -p v0 new ^q0$ {"max-length":5} --dry-run',
+    'clear_policy -p v0 p',
   ])('%s', (line) => expectNoGrowth(line, moreOfAll, ['requests', 'bytes']));
+});
+
+it.each([
+  'set_permissions_globally u0 a a a',
+  'update_policy p --all-vhosts --set max-length=7 --yes',
+  'close_all_user_connections u0 bye',
+])('%s sends its writes side by side', async (line) => {
+  expect((await workOf(line, moreVhosts)).writesAtOnce).toBeGreaterThan(1);
+});
+
+it.each(['list_nodes', 'describe-queue -p v0 q0'])(
+  '%s does not make the server add up all statistics',
+  async (line) => {
+    const { requests } = await workOf(line, small);
+    expect(requests.filter((one) => /^GET overview(?!.*disable_stats=true)/.test(one))).toEqual([]);
+  },
+);
+
+it('delete_vhost --pattern with one match lists only its queues', async () => {
+  const { requests } = await workOf('delete_vhost --pattern ^v0$ --dry-run', small);
+  expect(requests.filter((one) => one.startsWith('GET queues?'))).toEqual([]);
 });

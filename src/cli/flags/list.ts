@@ -11,6 +11,8 @@ import { parseNamePattern } from './name-pattern.ts';
 export interface RowFilter {
   readonly column: string;
   readonly matches: (cell: Term) => boolean;
+  /** The text that the cell must be, or the pattern that it must match. */
+  readonly wanted?: string | RegExp;
 }
 
 export interface ListOptions {
@@ -123,10 +125,11 @@ export function parseFilter(text: string): RowFilter {
     });
   if (operator === '~') {
     const pattern = parseNamePattern(operand, `--filter: "${operand}" is not a valid regular expression`);
-    return { column, matches: (cell) => pattern.test(tableCell(cell)) };
+    return { column, matches: (cell) => pattern.test(tableCell(cell)), wanted: pattern };
   }
   const comparison = comparisons[operator];
-  return { column, matches: (cell) => comparison?.(difference(cell, operand, column, operator)) === true };
+  const matches = (cell: Term) => comparison?.(difference(cell, operand, column, operator)) === true;
+  return { column, matches, ...(operator.startsWith('=') && { wanted: operand }) };
 }
 
 /**

@@ -1,8 +1,15 @@
 import { collectItems } from '../../async/items.ts';
-import type { Node } from '../../cluster/cluster.ts';
+import type { Cluster, Node } from '../../cluster/cluster.ts';
+import { withClusterWideLists } from '../../cluster/cluster-wide-lists.ts';
 import { toolNotice } from '../../cluster/tool-notice.ts';
-import { askEachVhost, sharingReads } from '../../cluster/vhosts.ts';
-import { closedVhostsGap, reportHidden, unlistedVhostsGap, visibleVhosts } from '../../cluster/visibility.ts';
+import { askEachVhost, sharingReads, throughApi } from '../../cluster/vhosts.ts';
+import {
+  closedVhostsGap,
+  hiddenVhosts,
+  reportHidden,
+  unlistedVhostsGap,
+  visibleVhosts,
+} from '../../cluster/visibility.ts';
 import { CheckFailed, Defect, UsageError } from '../../errors.ts';
 import { Opaque, type Term } from '../../format/erlang/term.ts';
 import { type List, type ListFormat, readList } from '../../format/read-list.ts';
@@ -16,8 +23,8 @@ import { neverStarted, throwIfNodeDown } from '../fallback/node-tool-failover.ts
 import { answerOverHttpAlone } from './http-alone.ts';
 
 /**
- * --all-vhosts: runs a list command for each virtual host and joins the rows. If HTTP cannot answer for one of them,
- * the node tool answers for all, so that a column has one form.
+ * --all-vhosts: runs a list command for each virtual host and joins the rows. Their requests share one list of the whole
+ * cluster. If HTTP cannot answer for one of them, the node tool answers for all, so that a column has one form.
  */
 export async function listAllVhosts(instance: CommandInstance, invocation: Invocation): Promise<Rows> {
   const { command, input, settings, terminal, gaps } = invocation;
@@ -40,20 +47,22 @@ export async function listAllVhosts(instance: CommandInstance, invocation: Invoc
 const hasGlobal = ({ command }: Invocation): boolean => 'global' in command.flags;
 
 async function overHttp({ context }: CommandInstance, invocation: Invocation): Promise<Rows> {
-  const cluster = sharingReads(context.cluster);
+  const api = sharingReads(context.cluster.api);
   const notes = new Set<string>();
   const note = (line: string) => void notes.add(line);
-  const list = async (changed: object): Promise<List> => {
+  const list = async (changed: object, through: Cluster['api']): Promise<List> => {
+    const cluster = throughApi(context.cluster, through);
     const flags = { ...context.flags, ...changed };
     const result = await instanceWith(invocation, context, { cluster, flags, note }).run();
     if (result.kind !== 'rows') throw new Defect(`${invocation.name} has --all-vhosts but returned no rows`);
     const { columns, rows } = result;
     return { columns, rows: Symbol.asyncIterator in rows ? await collectItems(rows) : [...rows] };
   };
-  if (hasGlobal(invocation)) return joined([['', await list({ global: true })]]);
-  const { api } = cluster;
+  if (hasGlobal(invocation)) return joined([['', await list({ global: true }, api)]]);
   const [names, unlisted] = await Promise.all([visibleVhosts(api), unlistedVhostsGap(api)]);
-  const { answers, closed, tagNeeded } = await askEachVhost(names, { parallel: 8, note }, (vhost) => list({ vhost }));
+  const whole = withClusterWideLists(api, unlisted ? [] : await hiddenVhosts(api));
+  const ask = (vhost: string) => list({ vhost }, whole);
+  const { answers, closed, tagNeeded } = await askEachVhost(names, { parallel: 8, note }, ask);
   for (const line of notes) context.note(line);
   const found = answers.filter(([, { rows }]) => rows.length > 0).length;
   const gap = unlisted ?? (await closedVhostsGap(api, closed)) ?? tagNeeded;

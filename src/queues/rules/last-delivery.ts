@@ -49,7 +49,7 @@ export async function requeueLosses(cluster: Cluster, look: Look, spent: number 
 type Named = Pick<Look, 'vhost' | 'queue'>;
 
 const countAll = async ({ api }: Cluster, { vhost, queue }: Named, how: CountRequest) =>
-  totalMessages(await countMessages(api, { vhost, only: ({ name }) => name === queue, expected: 1, ...how }));
+  totalMessages(await countMessages(api, { vhost, named: queue, expected: 1, ...how }));
 
 /** Waits for the count of a quorum queue only if that has been 0. */
 export const isEmpty = async (cluster: Cluster, look: Named): Promise<boolean> =>

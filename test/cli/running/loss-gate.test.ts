@@ -145,8 +145,8 @@ it.each([
     'GET version': version === '3.13.7' ? 404 : (response) => response.end(JSON.stringify(version)),
     // The overview would wait for a frozen peer.
     'GET overview': version.includes('product') ? { node: 'a', rabbitmq_version: '4.4.2' } : 500,
-    'GET queues': [{ ...classic, auto_delete: true }],
-    'GET consumers': [{ queue: classic, channel_details: { user: 'ann' } }],
+    'GET queues/%2F': [{ ...classic, auto_delete: true }],
+    'GET consumers/%2F': [{ queue: classic, channel_details: { user: 'ann' } }],
     'GET users/ann/permissions': [{ vhost: '/', configure: '^old', write: '.*', read: '.*' }],
     'PUT permissions/%2F/ann': 204,
   });
