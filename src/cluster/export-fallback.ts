@@ -23,7 +23,7 @@ export interface ExportFallback {
 /**
  * Wraps an API to fall back to a node tool if exporting definitions fails with HTTP 5xx, as it always does with a
  * non-ASCII cluster name, and to add the internal exchanges and queues that an export omits.
- * All reads of a cluster's definitions go through here.
+ * All reads of a whole cluster's definitions go through here.
  */
 export function withExportFallback(api: ManagementApi, { nodes, warn }: ExportFallback): ManagementApi {
   const warned = new Set<string>();
@@ -79,8 +79,9 @@ async function* streamExport(
 }
 
 /** Empty if the server does not answer this request: the export itself may still work. */
-async function readExporter(api: ManagementApi, options: RequestOptions): Promise<Overview> {
-  const query = { disable_stats: true, columns: 'rabbitmq_version,enable_queue_totals,cluster_name' };
+export async function readExporter(api: ManagementApi, options: RequestOptions): Promise<Overview> {
+  const columns = 'rabbitmq_version,product_name,product_version,enable_queue_totals,cluster_name';
+  const query = { disable_stats: true, columns };
   try {
     return asRecord(await api.request('GET', path`overview`, { ...options, query }));
   } catch (error) {
@@ -95,10 +96,7 @@ async function* withInternalExchanges(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   options: RequestOptions,
 ): AsyncGenerator<Uint8Array, void> {
-  const internal: Fields[] = [];
-  const query = { disable_stats: true, columns: 'vhost,name,type,durable,auto_delete,internal,arguments' };
-  for await (const batch of api.items(path`exchanges`, { ...options, query }))
-    internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
+  const internal = await listInternalExchanges(api, undefined, options);
   if (internal.length === 0) return yield* chunks;
   yield* rewriteList(chunks, 'exchanges', (exported) => {
     const present = new Set(exported.map(objectKey));
@@ -106,11 +104,21 @@ async function* withInternalExchanges(
   });
 }
 
+/** Lists the internal exchanges that clients have declared in one virtual host or in all. Throws API errors. */
+export async function listInternalExchanges(api: ManagementApi, vhost: string | undefined, options: RequestOptions) {
+  const internal: Fields[] = [];
+  const query = { disable_stats: true, columns: 'vhost,name,type,durable,auto_delete,internal,arguments' };
+  const from = vhost === undefined ? path`exchanges` : path`exchanges/${vhost}`;
+  for await (const batch of api.items(from, { ...options, query }))
+    internal.push(...batch.map(asRecord).filter(isDeclaredInternal));
+  return internal;
+}
+
 /** The server and federation links create their own internal exchanges. */
 const isDeclaredInternal = ({ internal, name, type }: Fields): boolean =>
   internal === true && !String(name).startsWith('amq.') && type !== 'x-federation-upstream';
 
-const isAscii = (name: string): boolean => /^[\x20-\x7e]*$/.test(name);
+export const isAscii = (name: string): boolean => /^[\x20-\x7e]*$/.test(name);
 
 /** Explains an export failure caused by a non-ASCII cluster name, with a fix. Otherwise returns the error unchanged. */
 async function explainFailedExport(api: ManagementApi, error: Unavailable): Promise<Unavailable> {

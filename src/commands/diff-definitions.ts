@@ -7,6 +7,7 @@ import { httpTo } from '../cli/declaration/access.ts';
 import { flag, option, optional, rabbitctlOnly, text } from '../cli/flags/input.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { runParameters } from '../cluster/stored-runs/lock-record.ts';
+import { fetchSides, type Side } from '../definitions/compared-sides.ts';
 import {
   type CompareOptions,
   compareUntilAborted,
@@ -20,7 +21,6 @@ import { placeForComparison } from '../definitions/placement.ts';
 import {
   type DefinitionsFile,
   type DefinitionsSource,
-  fetchDefinitions,
   fileSource,
   loadDefinitions,
   type ReadDefinitionsOptions,
@@ -132,11 +132,7 @@ function runDiff(input: DiffInput, ignore: ReadonlySet<ObjectKind>): Result {
 async function compare(input: DiffInput, ignore: ReadonlySet<ObjectKind>) {
   const { args, flags, cluster, signal, note } = input;
   const clusters: DiffClusters = { own: cluster, other: (name) => input.otherCluster(name), signal, note };
-  const readOptions = { without: runParameters, signal };
-  const [first, second] = await Promise.all([
-    loadDiffSource(args.first, clusters, readOptions),
-    loadDiffSource(args.second, clusters, readOptions),
-  ]);
+  const [first, second] = await loadSides([args.first, args.second], flags.vhost, clusters);
   const [one, other, vhost] = placeForComparison(first, second, flags.vhost);
   const wanted = permissionKinds.filter((kind) => vhost !== undefined && !ignore.has(kind));
   const undeclared = undeclaredPermissions(input, wanted, [first, second]);
@@ -189,23 +185,39 @@ interface DiffClusters {
   note(line: string): void;
 }
 
+/** Reads the files first, because the export of one virtual host limits the comparison like -p. */
+async function loadSides(
+  sources: readonly [string, string | undefined],
+  requested: string | undefined,
+  clusters: DiffClusters,
+): Promise<readonly [DefinitionsFile, DefinitionsFile]> {
+  const options = { without: runParameters, signal: clusters.signal };
+  const opened: Cluster[] = [];
+  const other: DiffClusters['other'] = async (target) => {
+    const cluster = await clusters.other(target);
+    opened.push(cluster);
+    return cluster;
+  };
+  try {
+    const first = await openDiffSource(sources[0], { ...clusters, other }, options);
+    const second = await openDiffSource(sources[1], { ...clusters, other }, options);
+    return await fetchSides([first, second], requested, options);
+  } finally {
+    await Promise.all(opened.map((cluster) => cluster.close()));
+  }
+}
+
 /**
- * Loads definitions from a file (an existing path, or a name with a slash or ending in .json), a backup directory, a
- * node (`rabbit@mq1`) or a configured cluster. Undefined means the selected cluster. Throws FileError for an unreadable
- * file, DataError for invalid content, ConfigError for an unknown cluster, and request errors.
+ * Loads definitions from a file (an existing path, or a name with a slash or ending in .json) or a backup directory,
+ * or opens a node (`rabbit@mq1`) or a configured cluster. Undefined means the selected cluster. Throws FileError for an
+ * unreadable file, DataError for invalid content, and ConfigError for an unknown cluster.
  */
-async function loadDiffSource(
+async function openDiffSource(
   source: string | undefined,
   clusters: DiffClusters,
   options: ReadDefinitionsOptions,
-): Promise<DefinitionsFile> {
-  const { own, signal } = clusters;
-  if (source === undefined)
-    return {
-      name: own.name,
-      content: 'cluster',
-      objects: await fetchDefinitions(own.api, own.name, { signal }, options),
-    };
+): Promise<Side> {
+  if (source === undefined) return { name: clusters.own.name, api: clusters.own.api };
   if (isFile(source)) {
     const file = await loadDefinitions(await openFile(source), options);
     refuseMisspelt(file);
@@ -215,15 +227,7 @@ async function loadDiffSource(
   const cluster = await clusters.other(
     source.includes('@') ? { cluster: undefined, node: source } : { cluster: source, node: undefined },
   );
-  try {
-    return {
-      name: source,
-      content: 'cluster',
-      objects: await fetchDefinitions(cluster.api, source, { signal }, options),
-    };
-  } finally {
-    await cluster.close();
-  }
+  return { name: source, api: cluster.api };
 }
 
 const isFile = (source: string): boolean => existsSync(source) || /[/\\]|\.json(\.gz)?$/.test(source);

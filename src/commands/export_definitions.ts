@@ -129,7 +129,8 @@ export default class ExportDefinitions extends BaseCommand<typeof ExportDefiniti
       });
     } else if ((flags.transform ?? this.#vhost) !== undefined) {
       const { transformExport } = await import('../definitions/transform.ts');
-      chunks = transformExport(chunks, {
+      chunks = transformExport(cluster.api, {
+        signal,
         names: flags.transform ?? [],
         vhost: this.#vhost,
         targetVersion: flags['target-version'],

@@ -101,26 +101,27 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
     // Fetch the version first, so that a failed lookup cannot make a completed import look failed.
     const { rabbitmq } = await version();
     const { api } = cluster;
-    const keptType =
+    const [keptType] = await Promise.all([
       placed?.vhost === undefined || parsed instanceof JsonSyntaxError
         ? undefined
-        : await describeKeptQueueType(api, parsed, placed.vhost);
+        : describeKeptQueueType(api, parsed, placed.vhost),
+      placed && pruning?.requireAllBindings(api, placed.objects),
+    ]);
     if (keptType !== undefined) note(`Warning: ${keptType}`);
-    if (placed !== undefined) await pruning?.requireAllBindings(api, placed.objects);
     await this.context.acceptSideEffects(async () =>
       placed ? this.losses(placed, rabbitmq) : unreadPolicies(rabbitmq),
     );
     if (flags['dry-run'] && placed !== undefined) {
-      await checkBodyLimit(cluster, source, rabbitmq, note);
       const { dryRunImport } = await import('../definitions/dry-run.ts');
-      return dryRunImport(api, placed, {
+      const preview = dryRunImport(api, placed, {
         signal,
         version: rabbitmq,
         json: outputFormat !== 'text',
         verify: this.isStrict,
         keepsQueueType: keptType !== undefined,
-        stale: await pruning?.findStaleBindings(api, placed.objects),
+        findStale: pruning && (() => pruning.findStaleBindings(api, placed.objects)),
       });
+      return (await Promise.all([preview, checkBodyLimit(cluster, source, rabbitmq, note)]))[0];
     }
     const { objects, vhost } = placed ?? {};
     const typed = {
@@ -129,7 +130,7 @@ export default class ImportDefinitions extends BaseCommand<typeof ImportDefiniti
       format: flags.format,
       omitsLinks: flags['omit-links'],
     };
-    const finished = objects && { api, objects, version: rabbitmq, signal, ...typed };
+    const finished = objects && { api, objects, target: vhost, version: rabbitmq, signal, ...typed };
     const syntaxFault = parsed instanceof JsonSyntaxError ? parsed.hint : undefined;
     try {
       await withQuorumQueueHint(importWithoutGrants(api, { source, objects, vhost, warn: note, signal }), version);

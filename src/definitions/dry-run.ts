@@ -9,7 +9,9 @@ import { nothing, type Result } from '../format/result.ts';
 import { visible } from '../format/visible.ts';
 import { andMore } from '../text/first-few.ts';
 import { findRefusals } from '../versions/refusals/refusals.ts';
+import type { DefinedObject } from './defined-objects.ts';
 import { differenceJson, fieldsText, objectText, removalJson } from './differences.ts';
+import { vhostKinds } from './document.ts';
 import { findObstacles, type Obstacle, type Obstacles, obstacleText, refusalsText } from './import-obstacles.ts';
 import { fetchBroker, fetchImportTarget, type ImportPreview, previewImport } from './import-preview.ts';
 import { jsonPieces, LazyList, writePieces } from './lazy-list.ts';
@@ -17,6 +19,7 @@ import { isOwnObject } from './own-objects.ts';
 import { missingTargetVhost, type PlacedDefinitions } from './placement.ts';
 import { type PolicyContext, previewPolicy } from './single-policy.ts';
 import type { StaleBindings } from './stale-bindings.ts';
+import { scopeOfImport } from './vhost-scope.ts';
 
 interface DryRunImportOptions {
   readonly signal: AbortSignal;
@@ -27,10 +30,14 @@ interface DryRunImportOptions {
   /** The virtual host would keep another default queue type than the file has. */
   readonly keepsQueueType?: boolean;
   /** With --prune-bindings. */
-  readonly stale?: StaleBindings | undefined;
+  readonly findStale?: (() => Promise<StaleBindings>) | undefined;
 }
 
-type Report = ImportPreview & Obstacles & Pick<DryRunImportOptions, 'stale'>;
+interface Report extends ImportPreview, Obstacles {
+  readonly stale?: StaleBindings | undefined;
+  /** The virtual hosts in which `stays` were counted. Undefined for the whole cluster. */
+  readonly scope?: readonly string[] | undefined;
+}
 
 /** A report with more lines is streamed instead of being built in memory for a formatter. */
 const maxFormattedLines = 50_000;
@@ -39,17 +46,28 @@ const maxFormattedLines = 50_000;
 export async function dryRunImport(
   api: ManagementApi,
   { objects, vhost }: PlacedDefinitions,
-  { signal, version, json, verify, keepsQueueType, stale }: DryRunImportOptions,
+  { signal, version, json, verify, keepsQueueType, findStale }: DryRunImportOptions,
 ): Promise<Result> {
-  const [current, broker] = await Promise.all([fetchImportTarget(api, objects, { signal }), fetchBroker(api, version)]);
+  const scope = scopeOfImport({ objects, vhost });
+  const [current, broker, stale] = await Promise.all([
+    fetchImportTarget(api, objects, { signal, scope }),
+    fetchBroker(api, version),
+    findStale?.(),
+  ]);
   if (vhost !== undefined && !current.has('vhosts', { name: vhost })) throw missingTargetVhost(vhost);
   const obstacles = findObstacles(current, objects, broker);
   const preview = previewImport(current, objects, obstacles.excludes);
   const pruned = new Set(stale?.removable.map(objectText));
+  const inScope = new Set<string | undefined>(scope);
+  const isCounted = (object: DefinedObject) =>
+    !scope || (inScope.has(object.vhost) && vhostKinds.includes(object.kind));
   const stays = preview.stays.filter(
-    (object) => !isOwnObject(object.kind, object.record) && !(pruned.size > 0 && pruned.has(objectText(object))),
+    (object) =>
+      isCounted(object) &&
+      !isOwnObject(object.kind, object.record) &&
+      !(pruned.size > 0 && pruned.has(objectText(object))),
   );
-  const report = { ...preview, ...obstacles, stale, stays, left: stays.length };
+  const report = { ...preview, ...obstacles, stale, scope, stays, left: stays.length };
   const fails =
     report.refused.length + (stale?.spared.length ?? 0) > 0 ||
     (verify && (keepsQueueType === true || report.kept.length + report.skipped.length > 0));
@@ -75,7 +93,7 @@ export async function dryRunImport(
 
 /** Yields one line per object, then the totals. The obstacles come last, where the reader sees them. */
 export function* dryRunLines(report: Report): Generator<string, void> {
-  const { added, changed, kept, same, left, stays, refused, skipped, uncertain, stale } = report;
+  const { added, changed, kept, same, left, stays, refused, skipped, uncertain, stale, scope } = report;
   const line = (text: string) => `${visible(text)}\n`;
   for (const object of added) yield line(`+ ${objectText(object)}`);
   for (const { object, fields } of changed) yield line(`~ ${objectText(object)}: ${fieldsText(fields)}`);
@@ -98,7 +116,8 @@ export function* dryRunLines(report: Report): Generator<string, void> {
     const more = andMore(left - 5, ' ', ' (diff-definitions lists them)').join('');
     yield line(`Only in the cluster: ${stays.first(5).map(objectText).join(', ')}${more}.`);
   }
-  yield `${totals.join('; ')}. ${left} found only in the cluster would be kept.\n`;
+  const where = scope ? `In the virtual ${scope.length === 1 ? 'host' : 'hosts'} of the import, ` : '';
+  yield `${totals.join('; ')}. ${where}${left} found only in the cluster would be kept.\n`;
   if (refused.length > 0) yield 'The import would fail at the first refused object and keep the objects before it.\n';
 }
 

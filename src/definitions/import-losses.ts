@@ -15,6 +15,7 @@ import { lines } from '../text/advice.ts';
 import { canonicalJson, DefinedObjects } from './defined-objects.ts';
 import { vhostKinds } from './document.ts';
 import { type LinkSource, sourcesOf } from './link-sources.ts';
+import { readNamedOrAll } from './named-objects.ts';
 
 /**
  * Returns the new shovels and upstreams that would read outside the virtual hosts of the file or drop a backlog, and the
@@ -37,7 +38,7 @@ async function linkLosses(cluster: Cluster, objects: DefinedObjects, avoid: stri
   for (const index of objects.indexes(vhostKinds)) vhosts.add(objects.at(index).vhost);
   const [present, listeners] = cluster.awaitsInstall
     ? [[], cluster.nodes.map(({ name }): Listener => ({ node: name, port: 5672 }))]
-    : await Promise.all([listParameters(cluster.api), getListeners(cluster.api)]);
+    : await Promise.all([readNamedOrAll(cluster.api, 'parameters', links, listParameters), getListeners(cluster.api)]);
   const isOwn = ({ server }: LinkSource) =>
     server === 'direct' ||
     listeners.some(
@@ -45,7 +46,7 @@ async function linkLosses(cluster: Cluster, objects: DefinedObjects, avoid: stri
         server && port === server.port && (isLocalhost(server.host) || server.host === hostOf(node).toLowerCase()),
     );
   // A link that already reads there may get another password or prefetch count.
-  const known = new Set(present.flatMap((one) => sourcesOf({ ...one })).map(({ link, text }) => `${link} ${text}`));
+  const known = new Set(present.flatMap(sourcesOf).map(({ link, text }) => `${link} ${text}`));
   const outside = links
     .flatMap(sourcesOf)
     .filter((one) => !(isOwn(one) && vhosts.has(one.vhost)) && !known.has(`${one.link} ${one.text}`));
@@ -55,7 +56,7 @@ async function linkLosses(cluster: Cluster, objects: DefinedObjects, avoid: stri
     avoid,
   }));
   const identity = ({ component, vhost, name, value }: Fields) => canonicalJson([component, vhost, name, value]);
-  const unchanged = new Set(present.map((one) => identity({ ...one })));
+  const unchanged = new Set(present.map(identity));
   const local = links.filter(
     (one) => one.component === 'shovel' && sourcesOf(one).every(isOwn) && !unchanged.has(identity(one)),
   );

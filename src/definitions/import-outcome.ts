@@ -1,23 +1,29 @@
 // Reports what an import really did: the server stops at a refused object, and is silent about those that it skips.
 
 import type { ManagementApi } from '../api/management-api.ts';
+import { whoAmI } from '../api/users.ts';
 import { isServerError } from '../cluster/fallback.ts';
 import { CheckFailed, CliError, DataError, Interrupted, NotPermitted, TimedOut, Unavailable } from '../errors.ts';
 import { visible } from '../format/visible.ts';
 import { commandToType } from '../text/advice.ts';
 import { andMore } from '../text/first-few.ts';
 import { hideInBrokerOutput } from '../text/hide-secrets.ts';
-import type { DefinedObjects } from './defined-objects.ts';
+import { DefinedObjects } from './defined-objects.ts';
 import { objectText } from './differences.ts';
 import { findObstacles, obstacleText } from './import-obstacles.ts';
 import { fetchBroker, fetchImportTarget, findImportMismatches, mismatchAt } from './import-preview.ts';
 import { firstLines } from './lazy-list.ts';
+import { fewObjects, type NamedObject, readNamedObjects } from './named-objects.ts';
+import { readVhostExports, unlessRefused } from './partial-export.ts';
+import { clusterKinds, scopeOfImport, vhostsOfContents } from './vhost-scope.ts';
 
 export interface FinishedImport {
   readonly api: ManagementApi;
   readonly objects: DefinedObjects;
   readonly version: string;
   readonly signal: AbortSignal;
+  /** The virtual host that has got all objects. */
+  readonly target: string | undefined;
   /** The file, -p, --format and --omit-links, as on the command line. */
   readonly file: string;
   readonly vhost: string | undefined;
@@ -31,7 +37,7 @@ export async function verifyImport(
   { isStrict, needsProof }: { readonly isStrict: boolean; readonly needsProof: boolean },
   note: (line: string) => void,
 ): Promise<void> {
-  const current = await fetchAfterImport(run);
+  const current = await orError(fetchProof(run).then((proof) => proof ?? fetchAfterImport(run)));
   if (current instanceof CliError) {
     const message = `imported, but the result could not be verified: ${current.message}`;
     const { hint, exitCode } = current;
@@ -59,10 +65,38 @@ export async function verifyImport(
   for (const line of lines) note(`Warning: ${line}`);
 }
 
-/** An import into one virtual host leaves its default queue type. `classic` is also the type of a file that names none. */
-function requireQueueType(current: DefinedObjects, { objects, vhost }: FinishedImport): void {
-  const wanted = objects.queueTypeIn(undefined);
-  if (vhost === undefined || wanted === 'classic' || current.queueTypeIn(vhost) === wanted) return;
+/** Reads only what the file names, and returns it if that matches the file. Differences are left to the export. */
+async function fetchProof(run: FinishedImport): Promise<DefinedObjects | undefined> {
+  const { api, objects, signal } = run;
+  const isSmall = objects.size <= fewObjects;
+  // For such a file, `fetchAfterImport` reads no more than this would.
+  if (!isSmall && objects.indexes(clusterKinds).next().done) return undefined;
+  const named: NamedObject[] = [...objects.indexes(isSmall ? undefined : clusterKinds).take(fewObjects + 1)].map(
+    (index) => objects.at(index),
+  );
+  if (isSmall && wantsQueueType(run)) named.push({ kind: 'vhosts', record: { name: run.vhost } });
+  // The import may have changed this login, and each refused request can count towards a lockout.
+  if (objects.ofKind('users').length > 0) await unlessRefused(whoAmI(api));
+  const found = await readNamedObjects(api, named, { signal });
+  const vhosts = found && (isSmall ? [] : vhostsOfContents(objects));
+  const current = new DefinedObjects();
+  if (!found || !vhosts || (vhosts.length > 0 && !(await readVhostExports(api, vhosts, current, { signal }))))
+    return undefined;
+  for (const { kind, record } of found) current.add(kind, record);
+  return findImportMismatches(current, objects).length === 0 && hasQueueType(current, run) ? current : undefined;
+}
+
+/** `classic` is also the type of a file that names none. */
+const wantsQueueType = ({ objects, vhost }: FinishedImport): boolean =>
+  vhost !== undefined && objects.queueTypeIn(undefined) !== 'classic';
+
+const hasQueueType = (current: DefinedObjects, run: FinishedImport): boolean =>
+  !wantsQueueType(run) || current.queueTypeIn(run.vhost) === run.objects.queueTypeIn(undefined);
+
+/** An import into one virtual host leaves its default queue type. */
+function requireQueueType(current: DefinedObjects, run: FinishedImport): void {
+  if (hasQueueType(current, run)) return;
+  const [{ vhost = '' }, wanted] = [run, run.objects.queueTypeIn(undefined)];
   throw new CheckFailed(visible(`imported, but "${vhost}" does not have the file's default queue type, ${wanted}`), {
     hint: `To set it: ${commandToType('update_vhost_metadata', [vhost], { 'default-queue-type': wanted })}`,
   });
@@ -83,7 +117,7 @@ export async function explainFailedImport(error: unknown, run: FinishedImport): 
   const listRest = `To list what is left to import: ${dryRunCommand(run)}`;
   if (!hasEnded)
     return explained(['The server may have imported a part of the file, and may still be importing.', listRest]);
-  const current = await fetchAfterImport(run);
+  const current = await orError(fetchAfterImport(run));
   if (current instanceof CliError)
     return explained([`A part of the file may be imported. The check failed: ${current.message}`, listRest]);
 
@@ -116,9 +150,12 @@ export async function explainFailedImport(error: unknown, run: FinishedImport): 
   );
 }
 
-/** Returns the error if the export fails: the import may have changed the very login that it needs. */
-const fetchAfterImport = ({ api, objects, signal }: FinishedImport): Promise<DefinedObjects | CliError> =>
-  fetchImportTarget(api, objects, { signal }).catch((error: unknown) => {
+const fetchAfterImport = ({ api, objects, target, signal }: FinishedImport): Promise<DefinedObjects> =>
+  fetchImportTarget(api, objects, { signal, scope: scopeOfImport({ objects, vhost: target }) });
+
+/** Returns the error if the read fails: the import may have changed the very login that it needs. */
+const orError = (read: Promise<DefinedObjects>): Promise<DefinedObjects | CliError> =>
+  read.catch((error: unknown) => {
     if (error instanceof CliError && !(error instanceof Interrupted)) return error;
     throw error;
   });

@@ -6,7 +6,7 @@ import { asRecord } from '../api/shapes.ts';
 import { exchangeItems } from '../api/topology.ts';
 import { asUnknown } from '../errors.ts';
 import type { Broker } from '../versions/refusals/refusals.ts';
-import type { DefinedObject, DefinedObjects } from './defined-objects.ts';
+import { type DefinedObject, DefinedObjects } from './defined-objects.ts';
 import {
   type Difference,
   differingFields,
@@ -19,6 +19,7 @@ import { kindSpecs } from './document.ts';
 import { isBuiltInExchange, referencesOf } from './import-obstacles.ts';
 import { LazyList } from './lazy-list.ts';
 import { belongsToLink } from './link-exchanges.ts';
+import { readVhostExports } from './partial-export.ts';
 import { fetchDefinitions, type ReadDefinitionsOptions } from './read-definitions.ts';
 
 /** The predicted effect of an import. */
@@ -104,16 +105,19 @@ const hasHashedPassword = ({ fields }: DefinedObject): boolean => fields.passwor
 // Reads the state of a cluster that decides the outcome of an import.
 
 /**
- * Fetches the cluster's definitions. An export may omit internal exchanges, such as those of federation links, so this
- * looks them up in the virtual hosts where the file may need one. Propagates export errors.
+ * Fetches the cluster's definitions, or at least those of the virtual hosts in `scope`. An export may omit internal
+ * exchanges, such as those of federation links, so this looks them up in the virtual hosts where the file may need one.
+ * Propagates export errors.
  */
 export async function fetchImportTarget(
   api: ManagementApi,
   file: DefinedObjects,
-  options: Pick<RequestOptions, 'signal'> = {},
+  { scope, ...options }: Pick<RequestOptions, 'signal'> & { readonly scope?: readonly string[] | undefined } = {},
   readOptions: ReadDefinitionsOptions = {},
 ): Promise<DefinedObjects> {
-  const current = await fetchDefinitions(api, 'the export', options, readOptions);
+  const part = new DefinedObjects();
+  const isEnough = scope && (await readVhostExports(api, scope, part, options));
+  const current = isEnough ? part : await fetchDefinitions(api, 'the export', options, readOptions);
   const vhosts = new Set<string | undefined>();
   for (const { vhost, record } of file.ofKind('exchanges')) {
     if (record.internal === true && !current.has('exchanges', record)) vhosts.add(vhost);

@@ -16,6 +16,7 @@ import { utf8Chunks } from '../text/text-input.ts';
 import { hasFeature } from '../versions/capabilities.ts';
 import type { DefinedObjects } from './defined-objects.ts';
 import { isOperatorPolicy, operatorPolicyOf } from './document.ts';
+import { readNamedOrAll } from './named-objects.ts';
 import type { DefinitionsSource } from './read-definitions.ts';
 
 export interface ImportOptions extends Pick<RequestOptions, 'signal' | 'deadline'> {
@@ -37,10 +38,10 @@ export async function importWithoutGrants(
   { source, objects, vhost, warn, ...options }: ImportOptions,
 ): Promise<void> {
   const send = () => sendDefinitions(api, { source, objects, vhost, ...options });
-  // An import into one virtual host creates none.
-  if (vhost !== undefined) return send();
+  // Only the list `vhosts` creates any, and an import into one virtual host ignores it.
+  if (vhost !== undefined || objects?.ofKind('vhosts').length === 0) return send();
   // Fetch these first: the import may change rabbitctl's own password.
-  const [before, user] = await Promise.all([vhostNames(api), whoAmI(api)]);
+  const [before, user] = await Promise.all([existingVhosts(api, objects), whoAmI(api)]);
   const imported = send();
   // Revoke after a failure too: a rejected object stops the import halfway, and virtual hosts are created first.
   const failed = await imported.then(
@@ -117,6 +118,14 @@ async function revokeImplicitGrants(api: ManagementApi, { before, user, objects,
     const isGranted = objects.has('permissions', { vhost: name, user });
     if (!before.has(name) && !isGranted) await isFound(deletePermission(api, name, user));
   }
+}
+
+/** Those of the file's virtual hosts that exist, and perhaps others. */
+async function existingVhosts(api: ManagementApi, objects: DefinedObjects | undefined): Promise<ReadonlySet<string>> {
+  if (objects === undefined) return vhostNames(api);
+  const named = [...objects.ofKind('vhosts')].map(({ record }) => record);
+  const found = await readNamedOrAll(api, 'vhosts', named, () => listVhosts(api, ['name']));
+  return new Set(found.map(({ name }) => String(name)));
 }
 
 const vhostNames = async (api: ManagementApi): Promise<ReadonlySet<string>> =>

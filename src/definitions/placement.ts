@@ -29,7 +29,7 @@ export function placeForComparison(
   requested: string | undefined,
 ): readonly [DefinedObjects, DefinedObjects, string | undefined] {
   const single = [second, first].filter(({ content }) => content === 'vhost');
-  const vhost = requested ?? single.find((file) => file.vhost !== undefined)?.vhost;
+  const vhost = comparedVhost([first, second], requested);
   if (vhost === undefined && single[0] !== undefined && single.length === 1) throw unnamedVhost(single[0]);
   // A mistyped name would make any two sides equal.
   if (vhost !== undefined && single.length === 0 && !namesVhost(first, vhost) && !namesVhost(second, vhost)) {
@@ -45,6 +45,10 @@ export function placeForComparison(
   };
   return [placed(first), placed(second), vhost];
 }
+
+/** The virtual host of -p, or else that of the last file which is the export of one. */
+export const comparedVhost = (files: readonly DefinitionsFile[], requested: string | undefined): string | undefined =>
+  requested ?? files.findLast(({ content, vhost }) => content === 'vhost' && vhost !== undefined)?.vhost;
 
 function namesVhost({ objects }: DefinitionsFile, vhost: string): boolean {
   if (objects.has('vhosts', { name: vhost })) return true;

@@ -3,12 +3,14 @@ import { listEveryQueue } from '../api/queues.ts';
 import { emptyIfNotFound } from '../api/refusals.ts';
 import { exchangeItems, listBindings } from '../api/topology.ts';
 import { collectItems } from '../async/items.ts';
+import { mapSideBySide } from '../async/side-by-side.ts';
 import { readMemberStates } from '../cluster/member-states.ts';
 import { CheckFailed, DataError } from '../errors.ts';
 import { isServing } from '../queues/shards.ts';
 import { commandToType } from '../text/advice.ts';
 import { DefinedObject, type DefinedObjects } from './defined-objects.ts';
 import { isOwnObject } from './own-objects.ts';
+import { readInVhosts } from './queue-contents.ts';
 import type { DefinitionsFile } from './read-definitions.ts';
 
 export interface StaleBindings {
@@ -32,18 +34,24 @@ export async function findStaleBindings(api: ManagementApi, file: DefinedObjects
   const keep = ({ record: { vhost, source, destination } }: DefinedObject) =>
     lasting.add(keyOf(vhost, source)).add(keyOf(vhost, source, destination));
   for (const binding of file.ofKind('bindings')) keep(binding);
-  for (const vhost of vhostsOfQueues(file)) {
-    // An export lacks the bindings of exclusive queues, which also keep an exchange alive.
-    for (const record of await emptyIfNotFound(api, listBindings(api, vhost))) {
-      if (record.source === '') continue;
-      const binding = new DefinedObject('bindings', record, file);
-      const isManaged = record.destination_type === 'queue' && file.has('queues', { vhost, name: record.destination });
-      if (isManaged && !file.has('bindings', record) && !isOwnObject('bindings', record)) stale.push(binding);
-      else keep(binding);
-    }
-    const listing = collectItems(exchangeItems(api, vhost, ['name', 'type', 'auto_delete']));
-    for (const exchange of await emptyIfNotFound(api, listing)) exchanges.set(keyOf(vhost, exchange.name), exchange);
+  const vhosts = vhostsOfQueues(file);
+  // An export lacks the bindings of exclusive queues, which also keep an exchange alive.
+  const [bindings, listed] = await Promise.all([
+    readInVhosts(vhosts, (vhost) => emptyIfNotFound(api, listBindings(api, vhost))),
+    readInVhosts(vhosts, (vhost) =>
+      emptyIfNotFound(api, collectItems(exchangeItems(api, vhost, ['name', 'type', 'auto_delete']))),
+    ),
+  ]);
+  const byVhost = Map.groupBy(bindings, ({ vhost }) => vhost);
+  for (const record of vhosts.flatMap((vhost) => byVhost.get(vhost) ?? [])) {
+    const { vhost, source, destination: name, destination_type: type } = record;
+    if (source === '') continue;
+    const binding = new DefinedObject('bindings', record, file);
+    const isManaged = type === 'queue' && file.has('queues', { vhost, name });
+    if (isManaged && !file.has('bindings', record) && !isOwnObject('bindings', record)) stale.push(binding);
+    else keep(binding);
   }
+  for (const exchange of listed) exchanges.set(keyOf(exchange.vhost, exchange.name), exchange);
   const harmOf = ({ record: { vhost, source, destination } }: DefinedObject): Harm | undefined => {
     const { type, auto_delete } = exchanges.get(keyOf(vhost, source)) ?? {};
     if (auto_delete && !lasting.has(keyOf(vhost, source))) return deletesExchange(String(vhost), String(source));
@@ -87,7 +95,8 @@ export async function requireAllBindings(api: ManagementApi, file: DefinedObject
     });
   const split = (await readMemberStates(api))?.split ?? [];
   if (split.length > 0) throw refusal(`a partition has split off ${split.join(', ')}`);
-  for (const vhost of vhostsOfQueues(file)) {
+  // The list for all virtual hosts would silently omit one that is down.
+  await mapSideBySide(vhostsOfQueues(file), async (vhost) => {
     const queues = await emptyIfNotFound(
       api,
       listEveryQueue(api, vhost, ['type', 'state'], () => false),
@@ -97,7 +106,7 @@ export async function requireAllBindings(api: ManagementApi, file: DefinedObject
         type === 'classic' && !isServing(state) && file.has('queues', { vhost, name }),
     );
     if (down) throw refusal(`queue ${JSON.stringify(down.name)} in vhost "${vhost}" is down`);
-  }
+  });
 }
 
 const vhostsOfQueues = (file: DefinedObjects): readonly string[] =>

@@ -1,7 +1,8 @@
 import { unescape as percentDecode } from 'node:querystring';
 import { text } from 'node:stream/consumers';
-import type { Fields } from '../api/definitions.ts';
+import { exportDefinitions, type Fields } from '../api/definitions.ts';
 import { parseJson, printJson } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
 import { asRecord } from '../api/shapes.ts';
 import { visible } from '../format/visible.ts';
 import { hideInUri } from '../text/hide-secrets.ts';
@@ -15,7 +16,7 @@ import {
   type ExportTarget,
   groupByReason,
 } from './quorum-export.ts';
-import { asVhostExport, selectVhost } from './vhost-export.ts';
+import { asVhostExport, fetchVhostDocument } from './vhost-export.ts';
 
 export type Transformation = keyof typeof transformations;
 
@@ -28,15 +29,22 @@ export interface TransformOptions {
 }
 
 /**
- * Applies transformations to an export, in order, and reduces it to `vhost` if that is given. Yields nothing before all
- * have succeeded. Throws DataError.
+ * Applies transformations to the export of the cluster or of `vhost`, in order. Yields nothing before all have
+ * succeeded. Throws DataError and export errors.
  */
 export async function* transformExport(
-  chunks: AsyncIterable<Uint8Array>,
-  { vhost, ...options }: TransformOptions & { readonly vhost?: string | undefined },
+  api: ManagementApi,
+  {
+    vhost,
+    signal,
+    ...options
+  }: TransformOptions & { readonly vhost?: string | undefined; readonly signal: AbortSignal },
 ): AsyncGenerator<Uint8Array, void> {
-  const whole = asRecord(parseJson(await text(chunks)));
-  const result = transformDefinitions(vhost === undefined ? whole : selectVhost(whole, vhost), options);
+  const document =
+    vhost === undefined
+      ? asRecord(parseJson(await text(exportDefinitions(api, undefined, { signal }))))
+      : await fetchVhostDocument(api, vhost, { signal });
+  const result = transformDefinitions(document, options);
   yield Buffer.from(printJson(vhost === undefined ? result : asVhostExport(result)));
 }
 

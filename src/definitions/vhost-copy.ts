@@ -7,6 +7,7 @@ import { visible } from '../format/visible.ts';
 import { commandToType } from '../text/advice.ts';
 import { utf8Chunks } from '../text/text-input.ts';
 import { kindSpecs } from './document.ts';
+import { readNamedOrAll } from './named-objects.ts';
 import type { DefinitionsFile, DefinitionsSource } from './read-definitions.ts';
 
 const linkComponents: readonly unknown[] = ['shovel', 'federation-upstream', 'federation-upstream-set'];
@@ -29,8 +30,9 @@ export async function describeKeptQueueType(
   const wanted = objects.queueTypeIn(undefined);
   // This is also the type of a file that names none.
   if (wanted === 'classic') return undefined;
-  const vhost = (await listVhosts(api, ['name', 'default_queue_type', 'metadata'])).find(({ name }) => name === target);
-  if (vhost === undefined || kindSpecs.vhosts.fields({ ...vhost }).default_queue_type === wanted) return undefined;
+  const list = () => listVhosts(api, ['name', 'default_queue_type', 'metadata']);
+  const vhost = (await readNamedOrAll(api, 'vhosts', [{ name: target }], list)).find(({ name }) => name === target);
+  if (vhost === undefined || kindSpecs.vhosts.fields(vhost).default_queue_type === wanted) return undefined;
   const command = commandToType('update_vhost_metadata', [target], { 'default-queue-type': wanted });
   return visible(
     `the import does not give "${target}" the file's default queue type, ${wanted}. To set it: ${command}`,

@@ -1,14 +1,28 @@
 // The server has its own export of one virtual host, but that names no virtual host in 3.x, and has none of the
-// corrections of export-fallback.ts. So this one is cut from the export of the cluster, in the server's format.
-import type { Fields } from '../api/definitions.ts';
+// corrections of export-fallback.ts. So this one has what the export of the cluster has, in the server's format.
+import { text } from 'node:stream/consumers';
+import { exportDefinitions, type Fields, type ObjectKind } from '../api/definitions.ts';
 import { parseJson, printJson } from '../api/json.ts';
+import type { ManagementApi } from '../api/management-api.ts';
 import { noSuchVhost } from '../api/refusals.ts';
 import { asRecord } from '../api/shapes.ts';
 import { DataError } from '../errors.ts';
 import { visible } from '../format/visible.ts';
 import { decodeText } from '../text/text-input.ts';
 import { listOf, vhostKinds, withoutKeys } from './document.ts';
+import { readVhostExports, type Waiting } from './partial-export.ts';
 import { collectBytes, type DefinitionsSource, textSource } from './read-definitions.ts';
+
+/** Returns what `selectVhost` makes of the cluster's export, and if possible reads only that part. Throws export errors. */
+export async function fetchVhostDocument(api: ManagementApi, vhost: string, options: Waiting): Promise<Fields> {
+  const lists = new Map<ObjectKind, Fields[]>();
+  const add = (kind: ObjectKind, record: Fields) => lists.getOrInsert(kind, []).push(record);
+  const versions = await readVhostExports(api, [vhost], { add }, options);
+  const document = versions
+    ? { ...versions, rabbit_version: versions.rabbitmq_version, ...Object.fromEntries(lists) }
+    : asRecord(parseJson(await text(exportDefinitions(api, undefined, options))));
+  return selectVhost(document, vhost);
+}
 
 /** Reduces the export of a cluster to one virtual host, which its objects still name. Throws DataError if it is missing. */
 export function selectVhost(document: Fields, vhost: string): Fields {

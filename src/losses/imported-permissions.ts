@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { listAllPermissions, listAllTopicPermissions } from '../api/permissions.ts';
 import { DefinedObjects } from '../definitions/defined-objects.ts';
 import { kindSpecs, permissionKinds } from '../definitions/document.ts';
+import { readNamedOrAll } from '../definitions/named-objects.ts';
 import type { Loss } from '../queues/loss.ts';
 import { objectKey } from '../text/object-key.ts';
 import { hasFeature } from '../versions/capabilities.ts';
@@ -19,13 +20,13 @@ export async function importedPermissionLosses(
   if (!hasFeature(version, 'permission_changes_disconnect')) return [];
   const closed = new Set<string>();
   for (const kind of permissionKinds) {
-    const wanted = [...objects.ofKind(kind)];
+    const wanted = [...objects.ofKind(kind)].map(({ record }) => record);
     if (wanted.length === 0) continue;
     const present = new DefinedObjects();
     const list = kind === 'permissions' ? listAllPermissions : listAllTopicPermissions;
-    for (const row of await list(context.cluster.api)) present.add(kind, { ...row });
+    for (const row of await readNamedOrAll(context.cluster.api, kind, wanted, list)) present.add(kind, row);
     const { fields } = kindSpecs[kind];
-    for (const { record } of wanted) {
+    for (const record of wanted) {
       const index = present.indexOf(kind, record);
       const isChanged =
         index === -1 ? kind !== 'permissions' : !isDeepStrictEqual(fields(present.at(index).record), fields(record));

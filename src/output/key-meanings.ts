@@ -290,7 +290,7 @@ export const keyMeanings: Readonly<Record<string, Readonly<Record<string, string
   '`import_definitions --dry-run`': {
     kept: 'It lists the existing queues and exchanges that differ from the file, and that the server leaves unchanged.',
     same: 'It counts the objects that already match the file.',
-    left: 'It counts the objects that only the cluster has.',
+    left: 'It counts the objects that only the cluster has. For a file without users, virtual hosts, permissions and global parameters, it counts only within the virtual hosts of the import.',
     refused: 'It lists the objects that would make the import fail.',
     skipped: 'It lists the objects that the import would leave out, although it reports success.',
     uncertain: 'It lists the objects whose outcome rabbitctl cannot predict.',

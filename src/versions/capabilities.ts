@@ -144,6 +144,9 @@ export const features = {
   import_of_operator_policies: { since: '3.9.0' },
   // rabbit_mgmt_wm_definitions: later it lists the exchanges like the node tool.
   internal_exchanges_in_export: { until: ['4.2.9', '4.3.3'] },
+  // rabbit_mgmt_wm_definitions: a virtual host has more than its name; later its stored metadata, without the node's defaults.
+  vhost_settings_in_export: { since: '3.13.4' },
+  stored_vhost_in_export: { since: ['4.2.9', '4.3.3'] },
   // information_unit.ex: units such as mib.
   binary_units: { since: '3.13.0' },
   // import_definitions_command.ex: --skip-if-unchanged.

@@ -289,7 +289,7 @@ describe('definitions in git', () => {
   ])('--prune-bindings fails %s', async (_, faults, given, code, deletions) => {
     const answers = {
       ...posting(undefined).answers,
-      'GET vhosts': whole.vhosts,
+      ...Object.fromEntries(whole.vhosts.map((vhost) => [`GET vhosts/${encodeURIComponent(vhost.name)}`, vhost])),
       'GET definitions': [JSON.stringify(whole)],
       'GET bindings/shop': [{ ...binding, properties_key: 'k' }],
       ...faults,

@@ -186,7 +186,7 @@ describe('the importing user', () => {
     ],
   };
   const answers = {
-    'GET vhosts': [{ name: 'old' }],
+    'GET vhosts/old': { name: 'old' },
     'GET whoami': { name: 'ops' },
     'POST definitions': undefined,
     'GET definitions': [JSON.stringify(definitions)],

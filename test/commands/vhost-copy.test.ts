@@ -94,7 +94,8 @@ describe('the links of an import', () => {
     ['an exchange', shovel('amqp://prod/shop', { 'src-exchange': 'events' })],
     ['where they read already', shovel('amqp://ann:new@prod/old')],
   ])('pass if they read from %s', async (_, link) => {
-    const answers = { 'GET parameters': [{ vhost: 'shop', ...shovel('amqp://ann:old@prod/old') }] };
+    const present = { vhost: 'shop', ...shovel('amqp://ann:old@prod/old') };
+    const answers = { [`GET parameters/shovel/shop/${present.name}`]: present };
     expect((await typed('import_definitions', ofShop(link), answers)).posts).toHaveLength(1);
   });
 

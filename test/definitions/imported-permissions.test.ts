@@ -19,7 +19,7 @@ test.each([
   ['that of another user', '4.3.9', 'topic_permissions', { ...topic, user: 'bob' }, [], 0],
 ] as const)('importing %s beside the backlog of an auto-delete queue', async (_, version, kind, wanted, rows, lost) => {
   const api = fakeApi({
-    [`GET ${kind.replace('_', '-')}`]: rows,
+    [`GET ${kind.replace('_', '-')}/%2F/ann`]: rows,
     'GET queues': [queue],
     'GET consumers': [{ queue, channel_details: { user: 'ann' } }],
   });

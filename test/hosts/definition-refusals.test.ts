@@ -113,9 +113,7 @@ function dryRunAndImport(lab: () => Lab, withCommands: boolean): void {
     expect(await importing(file, '-p', to, '--verify')).toMatchObject({ code: 0 });
     expect(await http('GET', `policies/${to}`)).toMatchObject([{ name: 'short' }]);
     await http('DELETE', `queues/${from}/orders`);
-    expect((await importing(file, '--dry-run')).stdout).toMatch(
-      new RegExp(`\\+ queue orders in ${from}\nOnly in the cluster: .*\n1 to add`),
-    );
+    expect((await importing(file, '--dry-run')).stdout).toMatch(new RegExp(`\\+ queue orders in ${from}\n1 to add`));
     expect(await importing(file)).toMatchObject({ code: 0 });
     expect(await operator.run('diff-definitions', file)).toMatchObject({ code: 0, stdout: '' });
   });

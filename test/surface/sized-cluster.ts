@@ -54,8 +54,8 @@ export function objectsOf(size: Size): Objects {
     'feature-flags': ['quorum_queue', 'khepri_db'].map((name) => ({ name, state: 'enabled', stability: 'stable' })),
     vhosts: vhosts.map((name) => ({ name, tags: [], cluster_state: { [node]: 'running' } })),
     users: [
-      { name: 'ops', tags: ['administrator'] },
-      ...numbered('u', size.vhosts).map((name) => ({ name, tags: [] })),
+      { name: 'ops', tags: ['administrator'], password_hash: 'aGFzaA==' },
+      ...numbered('u', size.vhosts).map((name) => ({ name, tags: [], password_hash: '' })),
     ],
     permissions: inEach(() => [{ user: 'ops', configure: '.*', write: '.*', read: '.*' }]),
     'topic-permissions': inEach(() => [{ user: 'u0', exchange: 'ex', write: '.*', read: '.*' }]),

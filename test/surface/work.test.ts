@@ -54,6 +54,8 @@ describe('a command about one virtual host fetches no more beside other virtual 
     'delete_vhost v0 --dry-run',
     'clear_permissions -p v0 ops',
     'update_policy -p v0 p --set max-length=7',
+    'export_definitions - -p v0',
+    'diff-definitions rabbit@127.0.0.1 -p v0',
   ])('%s', (line) => expectNoGrowth(line, moreVhosts, ['requests', 'bytes']));
 });
 

@@ -134,8 +134,11 @@ export async function planRestoreImport(
   cluster: Cluster,
   { objects, omitsMigration }: BackupDefinitions,
 ): Promise<{ readonly preview: ImportPreview; readonly verdicts: readonly Verdict[] }> {
-  const current = await fetchImportTarget(cluster.api, objects, {}, readOptions);
-  const obstacles = findObstacles(current, objects, await fetchBroker(cluster.api, (await cluster.version()).rabbitmq));
+  const [current, broker] = await Promise.all([
+    fetchImportTarget(cluster.api, objects, {}, readOptions),
+    cluster.version().then(({ rabbitmq }) => fetchBroker(cluster.api, rabbitmq)),
+  ]);
+  const obstacles = findObstacles(current, objects, broker);
   const preview = previewWithoutLinks(current, objects);
   const warnings = (['refused', 'skipped'] as const)
     .flatMap((effect) =>
